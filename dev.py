@@ -236,7 +236,8 @@ def smoke_test(temp_dir: Path, what: str) -> None:
     version = run_captured(
         [PYTHON, "-c", "import ktui; print(ktui.__version__)"], "reading the version"
     ).strip()
-    script, python = temp_dir / "venv/bin/ktui", temp_dir / "venv/bin/python"
+    script = temp_dir / "venv/bin/ktui"
+    python = temp_dir / "venv/bin/python"
     run_captured([python, "-m", "pip", "check"], "checking the dependencies", temp_dir)
     cases: list[tuple[list[object], str]] = [
         ([script, "--version"], version),
@@ -390,7 +391,8 @@ def command_dist(arguments: list[str]) -> None:
             ROOT / "tests" / "tools" / "distributions.py",
             DIST,
         )
-        (wheel,), (sdist,) = DIST.glob("*.whl"), DIST.glob("kafka_ktui-*.tar.gz")
+        (wheel,) = DIST.glob("*.whl")
+        (sdist,) = DIST.glob("kafka_ktui-*.tar.gz")
         log_step("installing the distributions in a temporary environment")
         python = temp_dir / "venv" / "bin" / "python"
         run_captured([sys.executable, "-m", "venv", temp_dir / "venv"], "creating a temporary environment")

@@ -103,7 +103,8 @@ def phase_of(item: pytest.Item) -> str:
         return "no servers"
     if "[combined" in item.name:
         return "combined"
-    kraft, zookeeper = item.get_closest_marker("kraft"), item.get_closest_marker("zookeeper")
+    kraft = item.get_closest_marker("kraft")
+    zookeeper = item.get_closest_marker("zookeeper")
     return "kraft" if kraft and not zookeeper else "zookeeper" if zookeeper and not kraft else "own clusters"
 
 

@@ -15,7 +15,8 @@ from tests.support.programs.terminal import ktui
 
 
 def test_command_is_forked_only_after_a_real_start_has_succeeded(tmp_path, monkeypatch):
-    forked, run = [], ForkServer.run
+    forked = []
+    run = ForkServer.run
     monkeypatch.setattr(commands, "_succeeded", tmp_path)
     monkeypatch.setattr(
         ForkServer, "run", lambda self, words, *rest: forked.append(words[1]) or run(self, words, *rest)

@@ -94,7 +94,8 @@ PROFILES: Final = {
 
 def summary(security: Security) -> str:
     """Build the SSL context, and return the protocol, the stores and the credentials as words."""
-    tls, login = security.tls, security.login
+    tls = security.tls
+    login = security.login
     if tls.trusted:
         create_ssl_context(tls)
     words = [security.protocol, tls.trusted and "ca", tls.identity and "key", login and login.mechanism]
@@ -121,7 +122,8 @@ def test_documented_properties_load_with_the_expected_security_settings(
     page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(client_properties, "find_spec", lambda _: True)  # The kerberos extra is not locked.
-    file, found = tmp_path / "client.properties", []
+    file = tmp_path / "client.properties"
+    found = []
     for block in blocks(page, "properties"):
         file.write_text(re.sub(r"(?<=location=)\S*/(\S+)", lambda path: str(FILES[path[1]]), block))
         if "zookeeper." in block:
@@ -140,7 +142,8 @@ def test_documented_profiles_load_with_the_expected_address_and_security(
     monkeypatch.setenv("KAFKA_PASSWORD", "from-environment")
     for name in ("client.properties", "prod-eu.properties"):
         (tmp_path / name).write_text("security.protocol=SSL")
-    file, found = tmp_path / "config.toml", []
+    file = tmp_path / "config.toml"
+    found = []
     for block in blocks(page, "toml"):
         file.write_text(block)
         (profile,) = read_config(file).profiles.values()
@@ -156,7 +159,8 @@ def test_ktui_commands_in_the_connection_docs_have_valid_options(page: str) -> N
     lines = re.findall(r"^    ktui (.*)", PAGES[page], re.MULTILINE)
     assert lines
     for line in lines:
-        words, command = shlex.split(line, comments=True), command_line()
+        words = shlex.split(line, comments=True)
+        command = command_line()
         if not words[0].startswith("-"):
             command = command.get_command(click.Context(command), words.pop(0))
         options, rest, _ = command.make_parser(click.Context(command)).parse_args(words)

@@ -60,7 +60,8 @@ def shapes(make: Callable[..., Any]) -> list[type[Any]]:
 def observe(cls: type[Any], *given: Any, **named: Any) -> list[object]:
     """Return the observable behaviour of an instance."""
     try:
-        value, other = cls(*given, **named), cls(*given, **named)
+        value = cls(*given, **named)
+        other = cls(*given, **named)
     except TypeError as error:
         return [type(error)]
     seen: list[object] = [repr(value), value == other, hash(value) == hash(other), value == 1, value != other]
@@ -101,7 +102,8 @@ def test_frozen_decorator_behaves_like_the_standard_librarys_frozen_dataclass(
 @pytest.mark.parametrize("shape", range(4))
 def test_mutable_decorator_behaves_like_the_standard_librarys_dataclass(shape: int) -> None:
     def observe_changes(cls: type[Any]) -> list[object]:
-        value, other = cls(1), cls(1)
+        value = cls(1)
+        other = cls(1)
         seen = [cls.__hash__, repr(value), value == other, value == 1, hasattr(value, "__dict__")]
         if hasattr(value, "z"):
             value.z = [3]

@@ -73,7 +73,8 @@ def test_conda_package_is_not_installed_if_its_hash_differs_from_the_lock_file(
 def test_zipapp_reports_startup_problems_such_as_an_unsupported_python_version(
     tmp_path: Path, version: tuple[int, ...], startup: str, code: int, message: str
 ) -> None:
-    source, file = tmp_path / "source", tmp_path / "ktui.pyz"
+    source = tmp_path / "source"
+    file = tmp_path / "ktui.pyz"
     source.mkdir()
     (source / "_bootstrap.py").write_text(f"def bootstrap(): {startup}")
     zipapp.create_archive(source, file, "/usr/bin/env python3", "_bootstrap:bootstrap")

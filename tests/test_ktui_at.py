@@ -16,7 +16,8 @@ from tests.support.repository import commit
 from tests.tools.ktui_at import ROOT
 
 pytestmark = pytest.mark.skipif(shutil.which("git") is None, reason="git is not on PATH")
-TOOL, LOCK = "tests/tools/ktui_at.py", "locks/requirements-dev.lock"
+TOOL = "tests/tools/ktui_at.py"
+LOCK = "locks/requirements-dev.lock"
 PROGRAM = """
 import click, json, os, sys
 def main():

@@ -1,4 +1,4 @@
-"""The package declares its dependencies, and the code stays within its size limits."""
+"""The package declares its dependencies, and the code follows the conventions that no linter checks."""
 
 from __future__ import annotations
 
@@ -21,7 +21,6 @@ ROOT = Path(__file__).resolve().parents[1]
 PACKAGE = sorted(
     path for directory in ("adapters", "tui", "widgets", "src") for path in (ROOT / directory).rglob("*.py")
 )
-TESTS = sorted((ROOT / "tests").rglob("*.py"))
 LOCKS = ("requirements.lock", "requirements-run.lock", "requirements-dev.lock")
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
 IMPORTED_AS = {
@@ -108,10 +107,19 @@ def private_names(node: ast.ImportFrom) -> Iterator[str]:
             yield f"{node.module}.{alias.name}"
 
 
+def is_packed(node: ast.AST) -> bool:
+    """Return whether a statement is like `a, b = x, y`. A swap, whose later values read a target, does not count."""
+    match node:
+        case ast.Assign(targets=[ast.Tuple(elts=targets)], value=ast.Tuple(elts=[_, *later])):
+            read = {ast.unparse(part) for value in later for part in ast.walk(value)}
+            return read.isdisjoint(map(ast.unparse, targets))
+    return False
+
+
 class Outline(NamedTuple):
     imports: set[str]
     """The top-level names that the file imports."""
-    long_functions: list[str]
+    packed_assignments: list[str]
     lacks_docstring: bool
     old_terms: list[str]
     private_imports: set[str]
@@ -121,7 +129,10 @@ class Outline(NamedTuple):
 def outline(path: Path) -> Outline:
     """Parse a file once for all the tests below, and keep no syntax tree."""
     tree = ast.parse(path.read_text())
-    imports, long_functions, terms, private = set(), [], [], set()
+    imports = set()
+    packed = []
+    terms = []
+    private = set()
     for node in statements(tree):
         terms += old_terms(node)
         if isinstance(node, ast.Import):
@@ -129,9 +140,9 @@ def outline(path: Path) -> Outline:
         elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
             imports.add(node.module.split(".")[0])
             private.update(private_names(node))
-        elif isinstance(node, FUNCTIONS) and (lines := node.end_lineno - node.lineno + 1) > 50:
-            long_functions.append(f"{in_repository(path)}:{node.lineno} {node.name} has {lines} lines")
-    return Outline(imports, long_functions, bool(tree.body) and not ast.get_docstring(tree), terms, private)
+        elif is_packed(node):
+            packed.append(f"{in_repository(path)}:{node.lineno}")
+    return Outline(imports, packed, bool(tree.body) and not ast.get_docstring(tree), terms, private)
 
 
 def test_package_imports_only_the_standard_library_and_declared_dependencies() -> None:
@@ -142,9 +153,8 @@ def test_package_imports_only_the_standard_library_and_declared_dependencies() -
     assert strays == set()
 
 
-def test_no_function_exceeds_50_lines() -> None:
-    files = [*PACKAGE, *TESTS, ROOT / "dev.py"]
-    assert [function for path in files for function in outline(path).long_functions] == []
+def test_source_packs_no_independent_assignments_into_one() -> None:
+    assert [line for path in PACKAGE for line in outline(path).packed_assignments] == []
 
 
 def test_private_functions_and_classes_are_used_only_in_their_own_files() -> None:

@@ -17,7 +17,8 @@ from tests.support.shards import TESTS
 
 
 def test_brokers_avoid_a_disk_that_is_90_percent_full(tmp_path, monkeypatch):
-    full, roomy = tmp_path, tmp_path.parent
+    full = tmp_path
+    roomy = tmp_path.parent
     free = {full: 100 << 30, roomy: 200 << 30}
     monkeypatch.setattr(shutil, "disk_usage", lambda path: SimpleNamespace(total=1000 << 30, free=free[path]))
     monkeypatch.setattr(os, "statvfs", lambda path: SimpleNamespace(f_flag=0))

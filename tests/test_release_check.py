@@ -110,7 +110,8 @@ def test_change_during_a_check_discards_its_result(root):
 
 
 def test_interrupted_check_is_stopped_and_resumed(root, monkeypatch):
-    wait, started = subprocess.Popen.wait, []
+    wait = subprocess.Popen.wait
+    started = []
 
     def interrupted_once(process, timeout=None):
         if "exec sleep 60" in process.args and not started:

@@ -12,7 +12,9 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.scheduling import Batch, batch_of, next_batch, pytest_xdist_auto_num_workers
 from tests.support.shards import TESTS
 
-KRAFT, ZOOKEEPER, UNIT = Batch("kraft", "a.py"), Batch("zookeeper", "a.py"), Batch(None, "b.py")
+KRAFT = Batch("kraft", "a.py")
+ZOOKEEPER = Batch("zookeeper", "a.py")
+UNIT = Batch(None, "b.py")
 
 
 @pytest.mark.parametrize(

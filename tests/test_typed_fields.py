@@ -47,16 +47,19 @@ def number(chance: Chance) -> tuple[str, Fraction]:
 
 
 def duration(chance: Chance) -> tuple[str, object]:
-    parts, total = list[str](), Fraction(0)
+    parts = list[str]()
+    total = Fraction(0)
     for _ in range(chance.randint(1, 3)):
-        (count, value), (ms, names) = number(chance), chance.choice(UNITS)
+        count, value = number(chance)
+        ms, names = chance.choice(UNITS)
         parts += [count, chance.choice(names)]
         total += value * ms
     return spaced(chance, *parts), round(total)
 
 
 def size(chance: Chance) -> tuple[str, object]:
-    (count, value), step = number(chance), chance.choice((1000, 1024))
+    count, value = number(chance)
+    step = chance.choice((1000, 1024))
     power = chance.randint("." in count, 4)  # a byte count must be a whole number
     prefix = "kmgt"[power - 1] + ("i" if step == 1024 else "") if power else ""
     unit = prefix + chance.choice(("", "b", "bytes"))
@@ -80,7 +83,8 @@ def addresses(chance: Chance) -> tuple[str, object]:
 
 
 def ensemble(chance: Chance) -> tuple[str, object]:
-    port, slash = chance.choice(("", ":2181")), chance.choice(("", "/"))
+    port = chance.choice(("", ":2181"))
+    slash = chance.choice(("", "/"))
     text = f"a{port}{chance.choice((',', '; '))}b:2/kafka/x{slash}"
     return spaced(chance, text), Ensemble((Address("a", 2181), Address("b", 2)), "/kafka/x")
 

@@ -44,7 +44,8 @@ def host_matches(acl_host: str, client: str, *, has_cidr: bool | None) -> bool |
     """Return whether an ACL for `acl_host` applies to `client`, or None if that cannot be determined."""
     if acl_host == ANY_HOST:
         return True
-    network, address = parse_cidr(acl_host), _parse_address(client)
+    network = parse_cidr(acl_host)
+    address = _parse_address(client)
     if network is None:
         if address is None and _parse_address(acl_host) is not None:  # a host name may stand for any address
             return None

@@ -174,7 +174,8 @@ def problem_sightings(state: ClusterState, annotate: Annotate) -> Iterator[Sight
     flapping = {problem.about.broker for problem in state.problems.of(ProblemKind.BROKER_FLAPPING)}
     for problem in state.problems.problems:
         if problem.affects_health and problem.kind in PENDING_PERIODS_S:
-            about, is_broker_down = problem.about, problem.kind in _BROKER_KINDS
+            about = problem.about
+            is_broker_down = problem.kind in _BROKER_KINDS
             sink_group = sink_groups.get(about.connector or "")
             yield Sighting(
                 cause=problem_key(_SAME_CAUSE.get(problem.kind, problem.kind), about),
@@ -273,7 +274,8 @@ def partly_blind_sightings(state: ClusterState) -> Iterator[Sighting]:
 
 def _missing_data_reason(part: str, state: ClusterState) -> str:
     """Return the first known reason why the data for one of the `PARTS` is incomplete."""
-    groups, snapshot = state.groups, state.snapshot
+    groups = state.groups
+    snapshot = state.snapshot
     reasons: Mapping[str, list[str | None]] = {
         "topics": [
             *(fault.reason for fault in snapshot.faults if fault.what in _TOPIC_READS),
@@ -300,7 +302,8 @@ def is_confirmed_recovered(
     `watched_s` is how long the cluster has been responding. `hidden` names the topics that exist but may not be
     described.
     """
-    snapshot, unknown = state.snapshot, state.problems.not_known
+    snapshot = state.snapshot
+    unknown = state.problems.not_known
     if kind == BLIND:
         return True
     if watched_s < _FOUND_WITHIN_S.get(kind, 0.0) or not snapshot.brokers_loaded:
@@ -375,7 +378,8 @@ def _may_have_class_or_worse(partition_class: PartitionClass, health: PartitionH
 
 def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) -> bool:
     """Return whether a group's data is fresh and complete enough to confirm that its problem has ended."""
-    listed, detail = groups.by_name.get(name), groups.details.get(name)
+    listed = groups.by_name.get(name)
+    detail = groups.details.get(name)
     if listed is None:
         # A watcher that starts during a coordinator move has not seen the group yet.
         return groups.is_listed and not groups.stale_coordinators and watched_s >= _MARGIN_S

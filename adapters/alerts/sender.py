@@ -88,7 +88,8 @@ class AlertSender:
                     continue
             else:
                 self._log_status_change(None)
-                wait_s, backoff_s = REPEAT_S, INITIAL_BACKOFF_S
+                wait_s = REPEAT_S
+                backoff_s = INITIAL_BACKOFF_S
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(wait_s):
                     await self._woken.wait()
@@ -102,7 +103,8 @@ class AlertSender:
         if not self.receiver.wants_all:
             await self._deliver_changes()
         elif self.undelivered or time.monotonic() - self._all_sent_at >= REPEAT_S:
-            owed, self._all_sent_at = set(self.undelivered), -inf
+            owed = set(self.undelivered)
+            self._all_sent_at = -inf
             entries = [
                 entry
                 for entry in self._tracker.entries
@@ -124,7 +126,9 @@ class AlertSender:
         self._drop_superseded()  # the previous round may have been interrupted
         critical, others = self._by_urgency()
         if self._throttled_rounds >= _MAX_THROTTLED_ROUNDS:
-            critical, others, self._throttled_rounds = [], [*others, *critical], 0
+            others = [*others, *critical]
+            critical = []
+            self._throttled_rounds = 0
         entries = [*critical, *others]
         # Critical alerts that are always rejected must leave an attempt for the others.
         limits = dict.fromkeys(critical if others else (), MAX_REJECTIONS_PER_ROUND - 1)

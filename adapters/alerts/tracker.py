@@ -155,7 +155,8 @@ class AlertTracker:
             if name in seen:
                 continue
             if cause.absent_from is None:
-                cause.absent_from, self.is_changed = now, True
+                cause.absent_from = now
+                self.is_changed = True
             is_summary = name == cause.kind + _SUMMARY
             is_gone = cause.kind not in over_limit if is_summary else is_seen_well(cause.kind, cause.subject)
             if is_gone:
@@ -174,8 +175,10 @@ class AlertTracker:
             return None if at is None else at + step_s
 
         for cause in self._causes.values():
-            cause.held_from, cause.well_from = shifted(cause.held_from), shifted(cause.well_from)
-            cause.absent_from, self.is_changed = shifted(cause.absent_from), True
+            cause.held_from = shifted(cause.held_from)
+            cause.well_from = shifted(cause.well_from)
+            cause.absent_from = shifted(cause.absent_from)
+            self.is_changed = True
         self._steady = {name: (severity, at + step_s) for name, (severity, at) in self._steady.items()}
         self._warning_since = {name: at + step_s for name, at in self._warning_since.items()}
         self._critical = {name: (total_s, at + step_s) for name, (total_s, at) in self._critical.items()}
@@ -341,14 +344,16 @@ class AlertTracker:
             # A short restart counts as time observed, since finding a problem again takes time. A long one does
             # not.
             self._restored.remove(observation.cause)
-            cause.absent_from, self.is_changed = None, True
+            cause.absent_from = None
+            self.is_changed = True
             if (
                 cause.is_pending
                 and now - (cause.held_from or now) >= _pending_period_s(cause, observation) + FORGET_S
             ):
                 cause = None
         if cause is None or (cause.is_pending and _is_another_state(cause, observation)):
-            since, held_from = observation.since or now, observation.held_from or now
+            since = observation.since or now
+            held_from = observation.held_from or now
             cause = self._causes[observation.cause] = _Cause(
                 observation.kind, observation.subject, since, held_from
             )
@@ -359,7 +364,8 @@ class AlertTracker:
         since = observation.since or now
         if observation.kind == ProblemKind.GROUP_STUCK and (absent_s or since < cause.since):
             # What passed for a deployment has turned out to be part of the stall.
-            cause.since, held_from = min(since, cause.since), min(held_from, observation.held_from or now)
+            cause.since = min(since, cause.since)
+            held_from = min(held_from, observation.held_from or now)
         cause.held_from = None if observation.is_explained else held_from
         cause.well_from = cause.absent_from = None
         cause.state = observation.state
@@ -371,7 +377,8 @@ class AlertTracker:
         """Record that a cause is gone. Once it has been gone long enough, drop it and return its resolved alerts."""
         self._restored.discard(name)
         if cause.well_from is None or cause.well_from > now:
-            cause.well_from, self.is_changed = now, True
+            cause.well_from = now
+            self.is_changed = True
         if self._track_severity(name, None, now) < SETTLE_S or now - cause.well_from < RESOLVE_AFTER_S:
             return []
         self._drop(name)
@@ -498,7 +505,8 @@ def _parse_entry(stored: Any) -> AlertEntry:
         {name: str(text) for name, text in stored["annotations"].items()},
         _optional_float(stored["ends_at"]),
     )
-    repeat_until, entry_id = float(stored.get("repeat_until", 0.0)), str(stored.get("id", ""))
+    repeat_until = float(stored.get("repeat_until", 0.0))
+    entry_id = str(stored.get("id", ""))
     return AlertEntry(alert, set(stored["knows_start"]), set(stored["knows_end"]), repeat_until, entry_id)
 
 

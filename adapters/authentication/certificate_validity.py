@@ -61,7 +61,8 @@ class CertificateValidity:
         if self.is_over(now):
             return f"expired on {day}"
         left_s = self.ends - now
-        days, hours = int(left_s // _DAY_S), int(left_s // 3600)
+        days = int(left_s // _DAY_S)
+        hours = int(left_s // 3600)
         when = (
             f"{days} days" if days > 1 else f"{hours} hours" if hours > 1 else f"{int(left_s // 60)} minutes"
         )

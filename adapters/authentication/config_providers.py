@@ -30,7 +30,8 @@ class UnsupportedProviderError(ConfigError):
 
     def __init__(self, problem: str, advice: str) -> None:
         super().__init__(problem + advice)
-        self.problem, self.advice = problem, advice
+        self.problem = problem
+        self.advice = advice
 
 
 class ConfigProviders:

@@ -33,7 +33,8 @@ def file_digest(path: str) -> str:
 
 def credential_file_digest(security: Security) -> str | None:
     """Return a digest of the file that holds the SASL credentials, or None if there is no readable one."""
-    credentials, path = security.login, None
+    credentials = security.login
+    path = None
     if isinstance(credentials, KerberosLogin) and credentials.keytab:
         path = keytab_path(credentials.keytab)
     elif isinstance(credentials, OAuthLogin):

@@ -103,12 +103,15 @@ def _read_header(data: bytes, start: int, limit: int) -> tuple[int, int, int | N
     """Return an element's tag, and the start and end of its content. The end is None if the length is indefinite."""
     if start + 2 > limit:
         raise DerError("the data is truncated")
-    tag, length, position = data[start], data[start + 1], start + 2
+    tag = data[start]
+    length = data[start + 1]
+    position = start + 2
     if length == _INDEFINITE and tag & _CONSTRUCTED:
         return tag, position, None
     if length >= _INDEFINITE:
         width = length - _INDEFINITE
-        length, position = int.from_bytes(data[position : position + width], "big"), position + width
+        length = int.from_bytes(data[position : position + width], "big")
+        position = position + width
     if position + length > limit:
         raise DerError("the data is truncated")
     return tag, position, position + length

@@ -116,7 +116,8 @@ def read_store(
 
 def _read_ca_directory(directory: Path, what: str, options: StoreOptions) -> LoadedStore:
     """Read the CAs that OpenSSL would trust in a directory: the readable files that are named after their hash."""
-    certificates, errors = [], []
+    certificates = []
+    errors = []
     for file in sorted(directory.glob(_HASHED_NAME)):
         try:
             certificates.append(read_store(str(file), what, StorePurpose.TRUST, options).pem.reveal())
@@ -137,7 +138,8 @@ def _read_java_store(data: bytes, subject: str, role: StorePurpose, options: Sto
     from ktui.adapters.authentication.java_stores.model import KeyPasswordError, PasswordError, StoreError
     from ktui.adapters.authentication.java_stores.reader import client_key, trusted_certificates
 
-    password, setting = options.read_password(), f"{options.prefix}.password"
+    password = options.read_password()
+    setting = f"{options.prefix}.password"
     try:
         if role is StorePurpose.TRUST:
             return LoadedStore(Secret(trusted_certificates(data, password)))
@@ -264,7 +266,8 @@ def conversion_advice(kind: StoreKind, path: str, given_type: str | None, *, has
 
     `has_key` means that the store must supply a private key.
     """
-    source, pem = _shell_quote(path), _shell_quote(f"{Path(path).stem}.pem")
+    source = _shell_quote(path)
+    pem = _shell_quote(f"{Path(path).stem}.pem")
     match kind:
         case StoreKind.EMPTY:
             return "is empty"
@@ -288,7 +291,8 @@ def _java_store_advice(kind: StoreKind, path: str, given_type: str | None, *, ha
     if name in _DETECTABLE_TYPES:
         store = "keystore" if has_key else "truststore"
         return f"is not a JKS, PKCS12 or PEM {store}, or it is damaged. If it is PEM text, save it as UTF-8"
-    source, target = _shell_quote(path), _shell_quote(f"{Path(path).stem}-converted.p12")
+    source = _shell_quote(path)
+    target = _shell_quote(f"{Path(path).stem}-converted.p12")
     command = unbroken(
         f"keytool -importkeystore -srckeystore {source} -srcstoretype {shlex.quote(name)} "
         f"-destkeystore {target} -deststoretype PKCS12"

@@ -38,7 +38,8 @@ class KeytabTickets:
         self._kinit = kinit
         self._clock = clock
         self._lock = threading.Lock()
-        self._cache, self._empty_cache = "", next(_CACHE_NAMES)
+        self._cache = ""
+        self._empty_cache = next(_CACHE_NAMES)
         self._refresh_at = self._expires_at = self._retry_at = 0.0
         self._failure: tuple[str, TokenError] | None = None
         """The keytab's digest at the last attempt, and the error, if that attempt failed."""
@@ -81,10 +82,14 @@ class KeytabTickets:
             # libkrb5 reports a failure only if the cache is empty.
             lifetime_s = self._kinit(self._empty_cache) - _EXPIRY_MARGIN_S
         except TokenError as error:
-            self._failure, self._retry_at = (digest, error), self._clock() + _RETRY_S
+            self._retry_at = self._clock() + _RETRY_S
+            self._failure = (digest, error)
             if self._is_valid:
                 log.warning("%s; the current ticket expires in %d s", error, self._expires_at - self._clock())
             raise
-        self._cache, self._empty_cache, self._failure = self._empty_cache, next(_CACHE_NAMES), None
+        self._cache = self._empty_cache
+        self._empty_cache = next(_CACHE_NAMES)
+        self._failure = None
         now = self._clock()
-        self._refresh_at, self._expires_at = now + lifetime_s * _REFRESH_FRACTION, now + lifetime_s
+        self._refresh_at = now + lifetime_s * _REFRESH_FRACTION
+        self._expires_at = now + lifetime_s

@@ -136,7 +136,8 @@ class ClusterLoginLimiter:
                 self._accepted = 0
             self._priority_turn.set()
             self._attempt_finished.set()
-            self._priority_turn, self._attempt_finished = asyncio.Event(), asyncio.Event()
+            self._priority_turn = asyncio.Event()
+            self._attempt_finished = asyncio.Event()
 
     @property
     def _was_just_accepted(self) -> bool:

@@ -120,7 +120,8 @@ def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str
     mechanism = entries.get("sasl.mechanism", PropertyEntry("PLAIN", user.line))
     entries.setdefault("sasl.mechanism", mechanism)
     module = _MODULES.get(mechanism.value.upper(), "scram.ScramLoginModule")
-    providers, options = ConfigProviders(entries if is_used else {}), {}
+    providers = ConfigProviders(entries if is_used else {})
+    options = {}
     for name, entry in (("username", user), ("password", password)):
         try:  # Resolve first, so that quotes in a secret are escaped.
             options[name] = providers.resolve(entry.value)
@@ -134,7 +135,8 @@ def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str
 
 def _merge_kerberos_settings(entries: dict[str, PropertyEntry]) -> None:
     """Translate librdkafka's keytab and principal, with its defaults. Without a keytab, it uses the current ticket."""
-    keytab, principal = entries.get(KEYTAB), entries.get(_PRINCIPAL)
+    keytab = entries.get(KEYTAB)
+    principal = entries.get(_PRINCIPAL)
     given = keytab or principal
     if (
         given is None

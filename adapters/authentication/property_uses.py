@@ -83,7 +83,8 @@ _IRRELEVANT: Final = _names("""
     sasl.kerberos.(kinit.cmd|min.time.before.relogin|ticket.renew.*)
 """)
 """Consumer groups, which ktui never joins, the tuning of other clients, and details of a property that is reported."""
-_READING, _WRITING = (Activity.READING,), (Activity.WRITING,)
+_READING = (Activity.READING,)
+_WRITING = (Activity.WRITING,)
 _PLAIN_FORMAT: Final = r".*\.(String|ByteArray|Bytes)(De)?serializer"
 _IGNORED: Final = (
     _Ignored(_names("isolation.level"), "use tail --isolation-level", _READING, "read_committed"),

@@ -75,7 +75,8 @@ class PropertyValues:
 
     def where(self, key: str) -> str:
         """Return `FILE: line 3: key` as a prefix for error messages, without the line if it is unknown."""
-        entry, name = self._entries.get(key), self.written_name(key)
+        entry = self._entries.get(key)
+        name = self.written_name(key)
         return f"{self.what}: line {entry.line}: {name}" if entry and entry.line else f"{self.what}: {name}"
 
     def written_name(self, key: str) -> str:

@@ -194,7 +194,8 @@ class ServerProperties:
 
     def zookeeper_login(self) -> LoginModule | None:
         """Return the login module with which the node authenticates to ZooKeeper, or None."""
-        file, defined = self._jaas_file(), system_properties()
+        file = self._jaas_file()
+        defined = system_properties()
         if file is None or defined.get("zookeeper.sasl.client", "").lower() == "false":
             return None
         return read_login_module(file, [defined.get("zookeeper.sasl.clientconfig", "Client")])
@@ -235,7 +236,8 @@ class ServerProperties:
         entries["security.protocol"] = PropertyEntry(protocol, 0)
         entries["sasl.mechanism"] = PropertyEntry(mechanism, 0)
         if protocol.has_sasl and mechanism_prefix + _JAAS not in self._entries:
-            file, sections = self._jaas_file(), (f"{listener.lower()}.KafkaServer", "KafkaServer")
+            file = self._jaas_file()
+            sections = (f"{listener.lower()}.KafkaServer", "KafkaServer")
             module = read_login_module(file, sections, login_module_name(mechanism)) if file else None
             if module is None:
                 found = f"{file} has no KafkaServer section" if file else "no JAAS file was found"

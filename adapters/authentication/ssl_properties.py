@@ -83,7 +83,8 @@ def _load_trusted_certificates(properties: PropertyValues) -> str | None:
 
 def _load_client_identity(properties: PropertyValues, trusted: str | None) -> LoadedStore | None:
     """Return the client's private key and certificate chain as PEM, or None if they are not configured."""
-    chain, key = properties.text(_CHAIN), properties.text(_KEY)
+    chain = properties.text(_CHAIN)
+    key = properties.text(_KEY)
     if chain is None and key is None:
         options = StoreOptions(
             "ssl.keystore",

@@ -36,20 +36,23 @@ class TlsReloader:
 
     def retry_now(self) -> None:
         """Reload before the next connection, at the user's request."""
-        self._is_wanted, self._next_at = True, 0.0
+        self._is_wanted = True
+        self._next_at = 0.0
 
     async def reload_if_due(self, security: Security, timeout_s: float) -> None:
         """Start a reload if one is due, and wait for it briefly. One that takes longer is adopted when it ends."""
         is_due = self._is_wanted and self._clock() >= self._next_at
         if is_due and self._pending is None and security.protocol.has_tls:
-            self._is_wanted, self._next_at = False, self._clock() + RELOAD_INTERVAL_S
+            self._next_at = self._clock() + RELOAD_INTERVAL_S
+            self._is_wanted = False
             self._pending = daemon_thread.start(partial(_load, security), "reload the certificates")
             self._pending.add_done_callback(self._finish)
         if self._pending is not None:
             await asyncio.wait([self._pending], timeout=min(timeout_s, self._next_at - self._clock()))
 
     def _finish(self, reload: asyncio.Future[_Loaded | Exception]) -> None:
-        self._pending, outcome = None, reload.result()
+        outcome = reload.result()
+        self._pending = None
         if isinstance(outcome, Exception):  # The certificate may have been replaced before its key.
             log.info("cannot reload the certificates: %s", outcome)
         else:

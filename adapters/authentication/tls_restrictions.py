@@ -14,7 +14,8 @@ _PROTOCOLS: Final = "ssl.enabled.protocols"
 _CIPHERS: Final = "ssl.cipher.suites"
 _CRL: Final = "ssl.crl.location"
 _UNSUPPORTED: Final = ("ssl.curves.list", "ssl.sigalgs.list")
-_TLS_1_2, _TLS_1_3 = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
+_TLS_1_2 = ssl.TLSVersion.TLSv1_2
+_TLS_1_3 = ssl.TLSVersion.TLSv1_3
 _VERSIONS: Final = {"TLSV1.2": _TLS_1_2, "TLSV1.3": _TLS_1_3}
 _TLS_1_3_SUITES: Final = frozenset(
     {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"}
@@ -56,7 +57,8 @@ def parse_restrictions(text_of: Callable[[str], str | None]) -> TlsRestrictions:
     is_capped = (text_of("ssl.protocol") or "").upper() == "TLSV1.2"
     versions = versions or ({_TLS_1_2} if is_capped else {_TLS_1_2, _TLS_1_3})
     suites = _split(text_of(_CIPHERS) or "")
-    ciphers, modern = _cipher_list(suites), _TLS_1_3_SUITES.intersection(suites)
+    ciphers = _cipher_list(suites)
+    modern = _TLS_1_3_SUITES.intersection(suites)
     if suites and not (ciphers or modern):
         unenforced[_CIPHERS] = "Python supports none of these suites"
     elif any(

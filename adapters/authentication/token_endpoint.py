@@ -67,7 +67,8 @@ def fetch_oauth_token(
     )
     body = _request_token(client, credentials, endpoint)
     # Java also accepts `id_token`.
-    token, lifetime = body.get("access_token") or body.get("id_token"), body.get("expires_in")
+    token = body.get("access_token") or body.get("id_token")
+    lifetime = body.get("expires_in")
     if not isinstance(token, str) or not token:
         raise TokenError(f"cannot get a token from {endpoint}: the response has no access_token")
     return Secret(token), _claimed_lifetime(Secret(token)) if lifetime is None else _parse_lifetime(lifetime)

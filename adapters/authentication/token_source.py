@@ -130,14 +130,17 @@ class TokenSource:
 
     def _cache_result(self, fetched: asyncio.Future[FetchedToken | Exception]) -> None:
         """Cache the token or failure of a finished fetch, even if no caller is still waiting for it."""
-        self._pending_fetch, outcome = None, fetched.result()
+        outcome = fetched.result()
+        self._pending_fetch = None
         if isinstance(outcome, Exception):
-            self._failure, self._failed_at = self._as_token_error(outcome), time.monotonic()
+            self._failure = self._as_token_error(outcome)
+            self._failed_at = time.monotonic()
         else:
             self._token, lifetime_s = outcome
             self._expiry = token_expiry(self._token)
             self._lifetime_s = _usable_lifetime_s(lifetime_s, self._expiry)
-            self._fetched_at, self._failure = (time.monotonic(), time.time()), None
+            self._fetched_at = (time.monotonic(), time.time())
+            self._failure = None
 
     def _is_younger_than(self, fraction: float) -> bool:
         """Return whether less than this fraction of the cached token's lifetime has passed on both clocks."""

@@ -303,7 +303,8 @@ def _hole_notes(unexplained: int) -> Iterator[str]:
 
 def _incomplete_path(path: Path) -> Path:
     """Return an unused name that shows that the file has gaps."""
-    candidate, number = Path(f"{path}.incomplete"), 1
+    candidate = Path(f"{path}.incomplete")
+    number = 1
     while os.path.lexists(candidate):
         number += 1
         candidate = Path(f"{path}.{number}.incomplete")

@@ -93,7 +93,8 @@ class Download:
         clock = asyncio.get_running_loop().time
         total = sum(self._ends) - self._start_total
         queue = deque(index for index, end in enumerate(self._ends) if self._positions[index] < end)
-        deadline, partition_bytes = None, min(_PARTITION_BYTES, limiter.partition_bytes)
+        deadline = None
+        partition_bytes = min(_PARTITION_BYTES, limiter.partition_bytes)
         while queue:
             await limiter.ready()
             turn = [queue.popleft() for _ in range(min(len(queue), _PARTITIONS_PER_FETCH))]
@@ -191,7 +192,8 @@ class Download:
             self._add_gap(partition, self._ends[partition], "the log was truncated during the backup")
 
     def _write_record_set(self, partition: int, fetched: RecordSet) -> None:
-        end, before = self._ends[partition], self._counts[partition]
+        end = self._ends[partition]
+        before = self._counts[partition]
         gaps = [
             Gap(partition, one.offsets.start, one.offsets.stop, one.reason)
             for one in fetched.damage_before(end)
@@ -219,7 +221,8 @@ class Download:
 
     def _write_batch(self, partition: int, data: bytes, batch: RecordBatch) -> None:
         """Write the records of a batch that are in range. Raises ProtocolError if the batch is corrupt."""
-        start, end = self._positions[partition], self._ends[partition]
+        start = self._positions[partition]
+        end = self._ends[partition]
         for chunk in iter_record_chunks(data, batch):
             records = [record for record in chunk if start <= record.offset < end]
             for record in records if self._masks.rules else ():

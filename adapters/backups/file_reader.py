@@ -89,7 +89,8 @@ def read_blocks(path: Path) -> Iterator[Block]:
 
 def _complete_line(path: Path, stream: io.BufferedIOBase, data: bytes) -> bytes:
     """Return `data` with the rest of its last line. Reading stops as soon as that line exceeds the limit."""
-    parts, length = [data], len(data) - data.rfind(b"\n") - 1
+    parts = [data]
+    length = len(data) - data.rfind(b"\n") - 1
     while not parts[-1].endswith(b"\n") and (part := stream.readline(_BLOCK_BYTES)):
         length += len(part)
         if length > MAX_LINE_BYTES:

@@ -54,9 +54,13 @@ class BackupWriter:
 
     def write(self, partition: int, records: Sequence[RawRecord]) -> None:
         """Append records of one partition. Raises NotSupportedError if one is too large for a line."""
-        buffer, encode = self._buffer, self._encoder.encode
+        buffer = self._buffer
+        encode = self._encoder.encode
         for record in records:
-            key, value, timestamp, headers = record.key, record.value, record.timestamp, record.headers
+            key = record.key
+            value = record.value
+            timestamp = record.timestamp
+            headers = record.headers
             stored = StoredRecord(
                 partition,
                 record.offset,

@@ -52,7 +52,8 @@ class _ReadAhead(io.RawIOBase):
 
 def _decompress(file: BinaryIO) -> Iterator[bytes]:
     """Yield the content of all gzip members. zlib checks the CRC and size of each."""
-    member, data = zlib.decompressobj(_GZIP_BITS), b""
+    member = zlib.decompressobj(_GZIP_BITS)
+    data = b""
     while data := data or file.read(_INPUT_BYTES):
         if member.eof:
             if not (data := data.lstrip(b"\0")):  # gzip accepts padding after a member.

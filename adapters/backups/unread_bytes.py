@@ -58,7 +58,8 @@ class SizeCheck:
 
     async def _is_confirmed(self, index: int, end: int, size: int) -> bool:
         """Return whether neither producers, the log cleaner nor a new leader explain a log's extra bytes."""
-        before, name = self._topic.partitions[index], self._topic.name
+        before = self._topic.partitions[index]
+        name = self._topic.name
         with suppress(AdapterError):
             # The size includes the records above the high watermark.
             if (await self._client.replica_end_offsets(before.leader, name, [index])).get(index) != end:
@@ -74,7 +75,8 @@ class SizeCheck:
 
     async def _returns(self, index: int, end: int, size: int) -> bool:
         """Read a partition again, and return whether its batches add up to `size`."""
-        reader, offset = PartitionReader(self._client, self._topic, read_committed=False), 0
+        reader = PartitionReader(self._client, self._topic, read_committed=False)
+        offset = 0
         with suppress(ThrottledError, NoResponseError):  # The result of the first read stands.
             while offset < end:
                 await self._limiter.ready()
@@ -87,7 +89,8 @@ class SizeCheck:
         return size <= 0
 
     async def _sizes(self, indexes: Sequence[int]) -> dict[int, int]:
-        keys, leaders = [(self._topic.name, index) for index in indexes], LeaderMap([self._topic])
+        keys = [(self._topic.name, index) for index in indexes]
+        leaders = LeaderMap([self._topic])
         try:
             sizes = await self._client.on_leaders(ApiKey.DESCRIBE_LOG_DIRS, keys, _log_sizes, leaders)
         except AdapterError:

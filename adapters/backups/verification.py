@@ -124,7 +124,9 @@ class _Verifier:
 
     def result(self) -> VerifiedBackup:
         """Compare what was read with the header and the trailer."""
-        last, path, header = self._last_line, self._path, self._header
+        last = self._last_line
+        path = self._path
+        header = self._header
         if last is None:
             raise DamagedBackupError(path, "it is truncated")
         if last.sha256 != self._sha256.hexdigest():
@@ -160,7 +162,8 @@ class _Verifier:
         return records
 
     def _check_offsets(self, records: Sequence[StoredRecord]) -> None:
-        next_offsets, counts = self._next_offsets, self._counts
+        next_offsets = self._next_offsets
+        counts = self._counts
         for record in records:
             partition = record.partition
             if partition >= len(counts) or record.offset < next_offsets[partition]:
@@ -172,7 +175,8 @@ class _Verifier:
     def _measure_sizes(self, records: Sequence[StoredRecord]) -> None:
         stats = self._stats
         for record in records:
-            key, value = to_bytes(record.key) or b"", to_bytes(record.value) or b""
+            key = to_bytes(record.key) or b""
+            value = to_bytes(record.value) or b""
             size = _RECORD_FRAMING_BYTES + len(key) + len(value)
             for name, data in record.headers:
                 size += _HEADER_FRAMING_BYTES + len(to_bytes(name) or b"") + len(to_bytes(data) or b"")
@@ -191,7 +195,8 @@ class _Verifier:
         unexpired = [at for at in times if at >= self._expired_before_ms]
         stats.expired += len(times) - len(unexpired)
         times += (at for at in (stats.oldest_ms, stats.newest_ms) if at is not None)
-        stats.oldest_ms, stats.newest_ms = min(times, default=None), max(times, default=None)
+        stats.oldest_ms = min(times, default=None)
+        stats.newest_ms = max(times, default=None)
         if stats.oldest_unexpired_ms is not None:
             unexpired.append(stats.oldest_unexpired_ms)
         stats.oldest_unexpired_ms = min(unexpired, default=None)

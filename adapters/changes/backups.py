@@ -199,7 +199,8 @@ async def _with_final_offsets(
 
 async def _check_unchanged(context: ApplyContext, change: DeleteTopic, backup: BackupResult) -> None:
     with _refusing_deletion(change.name, backup.path):
-        client, topic = context.admin.client, await _confirmed_topic(context.admin, change)
+        client = context.admin.client
+        topic = await _confirmed_topic(context.admin, change)
         ends = all_values(
             await client.list_offsets(topic.topic_partitions, OffsetSpec.LATEST, LeaderMap([topic]))
         )

@@ -64,10 +64,8 @@ async def validation_obstacle(context: PlanContext, api: ApiKey | None = None) -
     if context.snapshot.has_no_controller:
         return "the cluster has no active controller"
     # Outside a dry run, the user is preparing the real request, which carries the same risk.
-    may_block, can_read = (
-        context.target.is_dry_run and identity.mode is not Mode.KRAFT,
-        context.can_read_zookeeper,
-    )
+    may_block = context.target.is_dry_run and identity.mode is not Mode.KRAFT
+    can_read = context.can_read_zookeeper
     if may_block and not (can_read and await can_read()):
         return "ktui cannot read ZooKeeper, and during an outage the request blocks a broker thread"
     return None

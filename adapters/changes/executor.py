@@ -277,7 +277,8 @@ class ChangeExecutor:
 
     async def refusals(self, change: Change) -> tuple[GuardRefusal, ...]:
         """Return the guard objections and missing permissions for a change that cannot be planned yet."""
-        operation, identity = operation_for(change), await self._verified_identity(change)
+        operation = operation_for(change)
+        identity = await self._verified_identity(change)
         change = await operation.resolve_scope(self.admin, change)
         missing = await missing_permissions(
             self.admin, operation.required_permissions(change), operation.not_done_text(change)
@@ -303,7 +304,8 @@ class ChangeExecutor:
         self, draft: PlanDraft, identity: ClusterInfo, missing: Sequence[GuardRefusal]
     ) -> ChangePlan:
         """Build the full plan from an operation's draft, adding the shell commands, confirmation and refusals."""
-        change, operation = draft.change, operation_for(draft.change)
+        change = draft.change
+        operation = operation_for(draft.change)
         kafka_args = operation.kafka_command_args(change)
         objections = self._objections(change, identity.cluster_id, draft.impact)
         guard = self._guard_for(identity.cluster_id)
@@ -412,7 +414,8 @@ class ChangeExecutor:
     @contextlib.contextmanager
     def _tracked(self, plan: ChangePlan, report: ReportProgress) -> Iterator[_StageTracker]:
         """List the change as running work during the block, and yield the receiver of its progress."""
-        operation, stages = OPERATIONS_BY_NAME[plan.operation], _StageTracker(report)
+        operation = OPERATIONS_BY_NAME[plan.operation]
+        stages = _StageTracker(report)
         if not self.is_interruptible:
             yield stages
             return
@@ -582,7 +585,8 @@ class ChangeExecutor:
         context = ApplyContext(
             self.admin, self._wait_policy, self._target.timeout_s, stages.hear, quota, late, recheck
         )
-        result, detail = "unknown", "ktui exited before the outcome was known"
+        result = "unknown"
+        detail = "ktui exited before the outcome was known"
         audit_note: str | None = None
         try:
             outcome = evaluate_evidence(await operation.apply(context, plan, plan.change))
@@ -591,15 +595,19 @@ class ChangeExecutor:
                 outcome = replace(
                     outcome, sentence=f"Nothing was changed: {operation.already_text(plan.change)}."
                 )
-            result, detail = outcome.state.value, outcome.sentence
+            result = outcome.state.value
+            detail = outcome.sentence
         except RequestError as error:
-            result, detail = "refused", f"{error.name}: {error}"
+            result = "refused"
+            detail = f"{error.name}: {error}"
             raise
         except UnknownOutcomeError as error:
-            result, detail = "unknown", str(error)
+            detail = str(error)
+            result = "unknown"
             raise
         except AdapterError as error:
-            result, detail = "not sent", str(error)
+            detail = str(error)
+            result = "not sent"
             raise
         except asyncio.CancelledError:
             result = "not sent" if stages.stage is ChangeStage.CHECKING else result
@@ -611,7 +619,8 @@ class ChangeExecutor:
 
     def _unplanned_intent(self, change: Change) -> AuditIntent:
         """Build the audit entry for a change that was refused before it could be planned."""
-        operation, cluster_id = operation_for(change), self.snapshot().cluster_id
+        operation = operation_for(change)
+        cluster_id = self.snapshot().cluster_id
         profile = self._audited_profile(cluster_id)
         return AuditIntent(
             operation.name, operation.subject(change), {}, cluster_id, profile, self._principal

@@ -67,7 +67,8 @@ async def read_new_topic_defaults(context: PlanContext) -> dict[str, str]:
 async def _read_parents(context: PlanContext, config: ConfigValue) -> Sequence[ConfigSynonym | ConfigValue]:
     """Return the values that an override hides, in order of precedence."""
     listed = [one for one in config.synonyms if one.name != config.name or one.source is not config.source]
-    keys, broker = _UNLISTED_PARENTS.get(config.name), min(context.identity.brokers, default=None)
+    keys = _UNLISTED_PARENTS.get(config.name)
+    broker = min(context.identity.brokers, default=None)
     if listed or keys is None or broker is None:
         return listed
     describe = partial(describe_broker_configs, broker_id=broker, keys=keys)

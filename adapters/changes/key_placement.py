@@ -132,7 +132,8 @@ async def sample_key_placement(
     # Imported lazily: the readers are slow to load, and most input needs no sample.
     from ktui.adapters.dlq.topic_log import TopicLog
 
-    log, denials = TopicLog(admin, topic), list[AuthorizationError]()
+    log = TopicLog(admin, topic)
+    denials = list[AuthorizationError]()
 
     async def read(partitions: Sequence[int]) -> Sequence[Record]:
         try:

@@ -41,7 +41,8 @@ class LevelTimer:
     @property
     def failure_message(self) -> str:
         """Return the message that says that the level was not restored, and how to restore it."""
-        change, reason = self.change, (self.failure or "ktui is exiting").rstrip(".")
+        change = self.change
+        reason = (self.failure or "ktui is exiting").rstrip(".")
         return (
             f"Could not restore the log level of {change.logger} on broker {change.broker}, which may still be "
             f"{change.level}: {reason}. To restore it, run: {self.plan.undo}"

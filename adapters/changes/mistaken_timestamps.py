@@ -11,7 +11,8 @@ from ktui.adapters.common.request_errors import kafka_error
 
 _EPOCH_DIGITS: Final = (10, 13, 16, 19)
 """The number of digits of an epoch time in seconds, milliseconds, microseconds and nanoseconds."""
-_FIRST_S, _LAST_S = 1_000_000_000, 4_102_444_800
+_FIRST_S = 1_000_000_000
+_LAST_S = 4_102_444_800
 """The years 2001 to 2099."""
 _COMPACT_DATE: Final = re.compile(r"20\d\d(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])(?:\d{4}|\d{6})?")
 

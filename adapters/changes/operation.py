@@ -352,7 +352,8 @@ class Operation(ABC, Generic[C]):
     def interruption_message(self, change: C, stage: ChangeStage) -> str:
         """Return a message that says what is known about the change if ktui is interrupted at this stage."""
         subject = self.subject(change)
-        name, verb = subject.text, "were" if len(subject.names) > 1 else "was"
+        name = subject.text
+        verb = "were" if len(subject.names) > 1 else "was"
         match stage:
             case ChangeStage.CHECKING:
                 return f"Interrupted: {self.not_done_text(change)}."

@@ -33,7 +33,9 @@ class QuotaWait:
         report: Callable[[ChangeProgress], None] = lambda progress: None,
     ) -> None:
         """`limit_s` is how long each topic may wait. `recheck` raises AdapterError if it must no longer be sent."""
-        self._limit_s, self._recheck, self._report = limit_s, recheck, report
+        self._limit_s = limit_s
+        self._recheck = recheck
+        self._report = report
         self.last_checks: dict[str, Callable[[], Awaitable[object]]] = {}
         """By topic, the check that an operation made just before sending, which a wait outdates too."""
         self._turn = asyncio.Lock()
@@ -105,7 +107,8 @@ class QuotaWait:
         return result
 
     async def _wait(self, topic: str, wait_s: float) -> None:
-        loop, self._has_waited = asyncio.get_running_loop(), True
+        loop = asyncio.get_running_loop()
+        self._has_waited = True
         text = f"Your controller mutation quota is exceeded. Waiting {ceil(wait_s)}s to resend the request for {topic}."
         # An interruption reports the stage, and CHECKING means that nothing was changed.
         stage = ChangeStage.SENT if self._has_sent else ChangeStage.CHECKING

@@ -53,7 +53,8 @@ class WaitPolicy:
         """Call `look` repeatedly until `is_over` accepts its result or the wait times out, and return the last
         result. With `backs_off`, the pauses grow.
         """
-        deadline, policy = self.deadline(), self
+        deadline = self.deadline()
+        policy = self
         while True:
             status = await look()
             if is_over(status) or not await policy.pause(deadline):
@@ -82,7 +83,8 @@ class CreationStatus:
         `made` says that the partitions exist, without a period. `done` says that they also have leaders. The
         controller responds only after creating them, so `is_as_asked` matters only if the response was lost.
         """
-        is_seen, is_whole = lost is None or is_as_asked, self.reason is None or self.is_hidden
+        is_seen = lost is None or is_as_asked
+        is_whole = self.reason is None or self.is_hidden
         notes = (
             (f"Cannot check whether the partitions have leaders: {self.reason}.",) if self.is_hidden else ()
         )

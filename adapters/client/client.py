@@ -175,7 +175,8 @@ class KafkaClient:
         self, names: Sequence[str] = (), timeout_s: float | None = None, *, is_thorough: bool = False
     ) -> tuple[NamedMetadata, Confirmation | None]:
         """Return the best supported metadata of these topics, and its confirmation if other brokers were asked."""
-        pool, timeout_s = self._pool, timeout_s or self._timeout_s
+        pool = self._pool
+        timeout_s = timeout_s or self._timeout_s
 
         async def read() -> NamedMetadata:
             return await self._request_metadata(self._any_link(Lane.READ, timeout_s), names)
@@ -573,7 +574,8 @@ async def _retry(
 ) -> T:
     """Repeat a request while it is rejected with one of the `moved` codes or, with `reconnects`, cannot be sent."""
     loop = asyncio.get_running_loop()
-    deadline, number = loop.time() + within_s, 0
+    deadline = loop.time() + within_s
+    number = 0
     while True:
         try:
             response = await attempt(number)

@@ -77,7 +77,8 @@ class _Inspection:
 
     def advance(self, fetched: RecordSet | AdapterError) -> bool:
         """Scan a response, and return whether it brought the inspection any further."""
-        start, stop = self.unread.start, self.unread.stop
+        start = self.unread.start
+        stop = self.unread.stop
         try:
             if isinstance(fetched, AdapterError):
                 raise fetched

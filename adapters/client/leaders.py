@@ -52,7 +52,8 @@ class LeaderMap:
 
     def leader(self, partition: TopicPartition) -> int:
         """Return the leader's broker ID, or NO_LEADER."""
-        leaders, index = self._leaders.get(partition[0], ()), partition[1]
+        leaders = self._leaders.get(partition[0], ())
+        index = partition[1]
         return max(leaders[index], NO_LEADER) if 0 <= index < len(leaders) else NO_LEADER
 
     def split(self, partitions: Mapping[str, Iterable[int]]) -> dict[int, dict[str, list[int]]]:

@@ -170,7 +170,8 @@ class Producer:
 
     async def abort(self) -> None:
         """Try to abort the transaction, so that consumers need not wait for its timeout."""
-        producer, self._id = self._id, None
+        producer = self._id
+        self._id = None
         if producer is None or self.transactional_id is None:
             return
         with suppress(AdapterError, TimeoutError):
@@ -205,7 +206,8 @@ class Producer:
     async def _send_with_retries(self, batches: Sequence[ProducerBatch]) -> None:
         """Send the batches until each is acknowledged or has a final error."""
         loop = asyncio.get_running_loop()
-        started, deadline = loop.time(), None
+        started = loop.time()
+        deadline = None
         pending = {batch.topic_partition: batch for batch in batches}
         for attempt in count():
             errors = await self._send_once(pending)
@@ -360,7 +362,8 @@ class Producer:
     async def _retry(self, request: Callable[[], Awaitable[T]]) -> T:
         """Repeat a request while it fails with a temporary error. All coordinator requests are safe to repeat."""
         loop = asyncio.get_running_loop()
-        deadline, attempt = loop.time() + self._retry_s, 0
+        deadline = loop.time() + self._retry_s
+        attempt = 0
         while True:
             try:
                 return await request()
@@ -393,7 +396,8 @@ def _split_into_requests(batches: Sequence[ProducerBatch]) -> Iterator[list[Prod
     for batch in batches:
         if request and size + batch.records.size > _MAX_REQUEST_BYTES:
             yield request
-            request, size = [], 0
+            request = []
+            size = 0
         request.append(batch)
         size += batch.records.size
     yield request

@@ -37,8 +37,10 @@ class RandomBroker:
     async def choose(self) -> tuple[int, Address] | None:
         """Return a broker that has just responded, or None if none does at its advertised address."""
         async with self._lock:
-            pool, brokers = self._pool, live_brokers(self._pool)
-            stale, blocked = pool.choice.avoided(), unanswered_brokers(self._cluster_id)
+            pool = self._pool
+            brokers = live_brokers(self._pool)
+            stale = pool.choice.avoided()
+            blocked = unanswered_brokers(self._cluster_id)
             ids = [broker for broker, address in brokers.items() if address not in stale]
             random.shuffle(ids)
             ids.sort(key=lambda broker: (broker in blocked, broker != self._chosen))

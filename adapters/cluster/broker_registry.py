@@ -122,7 +122,8 @@ class BrokerRegistry:
         """Carry the start of an outage over to the broker's next state."""
         if before.state is BrokerState.UP and before.version is None:
             return broker  # ktui has never reached it, so its silence does not date the failure.
-        earlier, own = before.outage_since, broker.outage_since
+        earlier = before.outage_since
+        own = broker.outage_since
         if before.state in _DOWN_STATES:
             self._last_outages[broker.id] = earlier
         elif broker.state is BrokerState.UP and own and own < (broker.since or 0.0) + _STARTING_S:

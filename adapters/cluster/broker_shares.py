@@ -101,7 +101,8 @@ class _ShareDelta:
         for counter, was, now in ((self._leaders, leader, leader_now), (self._isrs, isr, isr_now)):
             counter.subtract(Counter(was))
             counter.update(now)
-        replicas, in_sync = _count_by_broker(self._replicas), _count_by_broker(self._isrs)
+        replicas = _count_by_broker(self._replicas)
+        in_sync = _count_by_broker(self._isrs)
         after = dict(before)
         for broker in {b for b in self._leaders if b >= 0} | replicas.keys() | in_sync.keys():
             step = BrokerShare(self._leaders[broker], replicas[broker], in_sync[broker])

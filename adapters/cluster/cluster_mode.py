@@ -29,7 +29,8 @@ class ClusterModeTracker:
         if event.cluster_id is None:
             return False
         source = event.stamp.source
-        before, self._cluster_ids[source] = self._cluster_ids.get(source), event.cluster_id
+        before = self._cluster_ids.get(source)
+        self._cluster_ids[source] = event.cluster_id
         return before not in (None, event.cluster_id)
 
     def take(self, snapshot: ClusterSnapshot, event: ClusterIdentified) -> ClusterSnapshot:

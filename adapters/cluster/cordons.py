@@ -15,5 +15,6 @@ def is_cordoned(directories: Sequence[LogDirUsage]) -> bool:
 
 def is_broker_cordoned(snapshot: ClusterSnapshot, broker_id: int) -> bool | None:
     """Return whether a broker is cordoned, or None if it is not up or has not reported its log directories."""
-    broker, directories = snapshot.broker(broker_id), snapshot.sizes.directories.get(broker_id)
+    broker = snapshot.broker(broker_id)
+    directories = snapshot.sizes.directories.get(broker_id)
     return is_cordoned(directories) if directories and broker and broker.state is BrokerState.UP else None

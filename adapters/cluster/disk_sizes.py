@@ -63,7 +63,8 @@ class SizeStore:
             stuck_moves = self._moves.stuck(topics, self._replicas, self._reported_at)
             self._is_dirty = False
         elif any(self._replicas.values()) and len(topics) != len(self._topics):
-            directories, by_topic = self._current.directories, self._update_topic_sizes(topics)
+            directories = self._current.directories
+            by_topic = self._update_topic_sizes(topics)
         else:
             return self._current
         self._topics = topics

@@ -169,7 +169,8 @@ def _packed_partition_health(
     """Return the packed health counts that a single partition contributes."""
     if leader < NO_LEADER:
         return _pack_health(PartitionHealth(not_loaded=1))
-    replicas, isr = lookup_replicas(replicas_number), lookup_replicas(isr_number)
+    replicas = lookup_replicas(replicas_number)
+    isr = lookup_replicas(isr_number)
     is_under_replicated = is_isr_short(replicas_number, isr_number)
     partition_class = PartitionClass.OFFLINE
     if leader != NO_LEADER:
@@ -190,8 +191,11 @@ def _packed_partition_health(
 
 def _health_keys(table: bytes) -> Iterator[PartitionHealthKey]:
     """Return the leader, replica set number and ISR number of each partition in the table."""
-    rows, values = count_partitions(table), memoryview(table).cast("i").tolist()
-    leaders, replicas, isr = (Column.LEADER * rows, Column.REPLICAS * rows, Column.ISR * rows)
+    rows = count_partitions(table)
+    values = memoryview(table).cast("i").tolist()
+    leaders = Column.LEADER * rows
+    replicas = Column.REPLICAS * rows
+    isr = Column.ISR * rows
     return zip(
         values[leaders : leaders + rows],
         values[replicas : replicas + rows],
@@ -222,7 +226,8 @@ def compute_health_batch(
         rows += count_partitions(table)
         if rows >= _BATCH_PARTITIONS:
             yield from _classify_batch(group, min_isr, is_strict)
-            group, rows = [], 0
+            group = []
+            rows = 0
     yield from _classify_batch(group, min_isr, is_strict)
 
 
@@ -264,7 +269,8 @@ def update_health(
     before: PartitionHealth, rows: bytes, min_isr: int | None, is_strict: bool = False
 ) -> PartitionHealth:
     """Return a topic's health counts after applying the changed partition rows to `before`."""
-    step, cache = 0, _health_cache(min_isr, is_strict)
+    step = 0
+    cache = _health_cache(min_isr, is_strict)
     for _, leader, _, isr, leader_now, _, isr_now, replicas in unpack_changed_rows(rows):
         step += cache[leader_now, replicas, isr_now] - cache[leader, replicas, isr]
     if not step:

@@ -214,7 +214,8 @@ class PartitionTotals(NamedTuple):
 
 def partition_totals(snapshot: ClusterSnapshot) -> PartitionTotals:
     """Return the totals of a snapshot, from counts that are cached for each chunk of topics."""
-    topics, health = snapshot.topics, snapshot.topics.health
+    topics = snapshot.topics
+    health = snapshot.topics.health
     knows_topics = snapshot.knows_topics
     # Without a controller, nothing would report that an unreachable broker is dead.
     may_hide_deaths = snapshot.is_metadata_frozen and brokers_in(snapshot, NodeCondition.UNREACHABLE)

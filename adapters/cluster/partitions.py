@@ -125,14 +125,16 @@ def with_leaders_and_isr(table: bytes, leaders: bytes, isr: bytes) -> bytes:
 
 def joined_columns(tables: Iterable[bytes], which: Column) -> memoryview[int]:
     """Return one column of several partition tables, concatenated."""
-    start, end = int(which), int(which) + 1
+    start = int(which)
+    end = int(which) + 1
     parts = [table[start * (size := len(table) // _WIDTH) : end * size] for table in tables]
     return memoryview(b"".join(parts)).cast("i")
 
 
 def difference_mask(rows: int, *pairs: tuple[memoryview[int], memoryview[int] | bytes]) -> bytes:
     """Return one byte per row, which is 0 if the two columns of every pair are equal in that row."""
-    bits, marks = 0, 0
+    bits = 0
+    marks = 0
     for left, right in pairs:
         bits |= _FROM_BYTES(left, "little") ^ _FROM_BYTES(right, "little")
     raw = bits.to_bytes(rows * _INT_BYTES, "little")
@@ -198,7 +200,8 @@ class TableDelta(NamedTuple):
 def changed_rows(one: bytes, other: bytes) -> bytes | None:
     """Return the packed rows that differ between two tables, or None if their partitions or replicas differ."""
     size = len(one) // _WIDTH
-    start, end = _REPLICAS * size, _ISR * size
+    start = _REPLICAS * size
+    end = _ISR * size
     if len(one) != len(other) or one[start:end] != other[start:end]:
         return None
     return differing_rows(one, other)
@@ -224,11 +227,15 @@ def changed_rows_batch(pairs: Sequence[tuple[bytes, bytes]]) -> list[bytes | Non
     columns = (indexes, leader, epoch, isr, leader_now, epoch_now, isr_now, replicas)
     for slot, values_now in enumerate(columns):
         values[slot::_ROW_WIDTH] = array("i", map(values_now.__getitem__, positions))
-    raw, results, start, row = values.tobytes(), list[bytes | None](), 0, 0
+    raw = values.tobytes()
+    results = list[bytes | None]()
+    start = 0
+    row = 0
     for size in map(count_partitions, before):
         end = start + ROW_BYTES * (size - marks.count(0, row, row + size))
         results.append(raw[start:end])
-        start, row = end, row + size
+        start = end
+        row = row + size
     return results
 
 
@@ -237,8 +244,10 @@ def differing_rows(one: bytes, other: bytes) -> bytes:
 
     A change of only the epoch or version does not count.
     """
-    size, size_now = len(one) // _WIDTH, len(other) // _WIDTH
-    isr, isr_now = _ISR * size, _ISR * size_now
+    size = len(one) // _WIDTH
+    size_now = len(other) // _WIDTH
+    isr = _ISR * size
+    isr_now = _ISR * size_now
     shared = size if size <= size_now else size_now
     indexes: list[int] = []
     for start in range(0, shared, _BLOCK_BYTES):
@@ -256,9 +265,13 @@ def differing_rows(one: bytes, other: bytes) -> bytes:
             bits >>= _INT_BITS * (skipped + 1)
     if not indexes:
         return b""
-    old_values, new_values = memoryview(one).cast("i"), memoryview(other).cast("i")
-    rows, rows_now, replicas = size // _INT_BYTES, size_now // _INT_BYTES, _REPLICAS * size // _INT_BYTES
-    isr, isr_now = isr // _INT_BYTES, isr_now // _INT_BYTES
+    old_values = memoryview(one).cast("i")
+    new_values = memoryview(other).cast("i")
+    rows = size // _INT_BYTES
+    rows_now = size_now // _INT_BYTES
+    replicas = _REPLICAS * size // _INT_BYTES
+    isr = isr // _INT_BYTES
+    isr_now = isr_now // _INT_BYTES
     packed = [
         _ROW.pack(
             i,

@@ -49,7 +49,9 @@ class _UnhealthyTopicHistory:
     @property
     def known(self) -> KnownProblems:
         """Return the class and start time of each unhealthy partition, computing them on first use."""
-        before, known = self._before, self._known  # order matters: another thread may have just computed it
+        # The order matters: another thread may have just computed it.
+        before = self._before
+        known = self._known
         if known is None:
             known = {}
             if isinstance(before, _UnhealthyTopicHistory):
@@ -61,7 +63,9 @@ class _UnhealthyTopicHistory:
                     if previous_entry is not None and previous_entry[0] is partition_class
                     else (partition_class, self._since)
                 )
-            self._known, self._before, self.steps = known, _NO_PROBLEMS, 1
+            self._known = known
+            self._before = _NO_PROBLEMS
+            self.steps = 1
         return known
 
     def reclassify(self, settings: TopicSettings) -> KnownProblems:
@@ -122,7 +126,8 @@ class PartitionProblemTracker:
         if topics.chunks is self._topics.chunks:
             return
         _ = topics.health  # Classifying all topics in bulk is faster than one by one below.
-        by_topic, has_changed = dict(self._by_topic), False
+        by_topic = dict(self._by_topic)
+        has_changed = False
         since = None if is_first_look else now
         for old, new in self.screen.iterate(changed_topics(self._topics, topics)):
             if new is None:

@@ -35,7 +35,8 @@ def is_copying(
 
 def with_full_isr(table: bytes, indexes: Iterable[int]) -> bytes:
     """Return a copy of a partition table in which all replicas of these partitions are in sync."""
-    replicas, isr = column(table, Column.REPLICAS), array("i", column(table, Column.ISR))
+    replicas = column(table, Column.REPLICAS)
+    isr = array("i", column(table, Column.ISR))
     for index in indexes:
         isr[index] = replicas[index]
     return with_leaders_and_isr(table, raw_column(table, Column.LEADER), isr.tobytes())

@@ -140,8 +140,10 @@ def intern_replica_column(rows: bytes, place: int, stride: int, replicas: int) -
 
 def _broker_codes(ids: list[bytes]) -> bytes | None:
     """Translate broker IDs, given as four byte columns, to their codes. Return None if any ID has no code."""
-    (first, second, third, last), known = ids, bytes(_by_last_byte)
-    numbers, zeros = last.translate(known[:_BYTE_VALUES]), bytes(len(last))
+    first, second, third, last = ids
+    known = bytes(_by_last_byte)
+    numbers = last.translate(known[:_BYTE_VALUES])
+    zeros = bytes(len(last))
     is_known = third == last.translate(known[_BYTE_VALUES:]) and first == second == zeros and 0 not in numbers
     return numbers if is_known else None
 
@@ -199,7 +201,8 @@ def preferred_leader_column(numbers: memoryview[int]) -> bytes:
     raw = numbers.tobytes()
     if raw[_LARGE_SET_OFFSET::_WIDTH].strip(b"\0"):
         return array("i", map(_preferred.__getitem__, numbers)).tobytes()
-    first, preferred = raw[_CODE_OFFSETS[0] :: _WIDTH], bytearray(len(raw))
+    first = raw[_CODE_OFFSETS[0] :: _WIDTH]
+    preferred = bytearray(len(raw))
     for offset, table in enumerate(_id_bytes):
         preferred[offset::_WIDTH] = first.translate(table)
     return bytes(preferred)

@@ -39,12 +39,15 @@ class ServedTopics:
         """Return the reported topics (`told`) with the brokers in `gone` removed as leaders and from ISRs."""
         down = frozenset(gone)
         if self._down != down:
-            self._down, self._remaining_isrs, self._chunks = down, _RemainingIsrCache(down), {}
+            self._remaining_isrs = _RemainingIsrCache(down)
+            self._down = down
+            self._chunks = {}
         elif told.chunks is self._reported.chunks:
             return self._remove_down_brokers
         self._reported = self._remove_down_brokers = told
         if down:
-            cached, chunks = self._chunks, self._screen.iterate(told.chunks)
+            cached = self._chunks
+            chunks = self._screen.iterate(told.chunks)
             self._chunks = {
                 chunk: cached.get(chunk) or _remove_down_brokers(chunk, self._remaining_isrs)
                 for chunk in chunks
@@ -104,9 +107,11 @@ def _remove_down_brokers(chunk: TopicChunk, remaining_isrs: _RemainingIsrCache) 
             leaders[row] = NO_LEADER  # Kafka 2.4 only reports a down leader as unavailable
     for row in isr_rows:
         in_sync[row] = remaining_isrs[in_sync[row]]
-    leaders_now, in_sync_now = leaders.tobytes(), in_sync.tobytes()
+    leaders_now = leaders.tobytes()
+    in_sync_now = in_sync.tobytes()
     replacements: list[tuple[int, Topic]] = []
-    start, width = 0, len(Column)
+    start = 0
+    width = len(Column)
     for position, (topic, table) in enumerate(zip(chunk.topics, tables, strict=True)):
         end = start + len(table) // width
         updated = with_leaders_and_isr(table, leaders_now[start:end], in_sync_now[start:end])

@@ -72,7 +72,8 @@ class SourceTopics:
         may_lag = event.stamp.source is not SourceName.METADATA_LOG
         pairs: list[TopicDiff] = []
         locations: list[tuple[int, int]] = []
-        chunks, locate = self.topics.chunks, self.topics.locate
+        chunks = self.topics.chunks
+        locate = self.topics.locate
         updates = zip(event.topics, event.steps or self._compute_deltas(event.topics), strict=True)
         for state, step in self.screen.iterate(updates):
             location = locate(state.name)
@@ -97,13 +98,15 @@ class SourceTopics:
 
         A few thousand partitions are compared at a time.
         """
-        group, rows = list[TopicState](), 0
+        group = list[TopicState]()
+        rows = 0
         for state in states:
             group.append(state)
             rows += count_partitions(state.table)
             if rows >= _BATCH_PARTITIONS:
                 yield from self._compute_batch_deltas(group)
-                group, rows = [], 0
+                group = []
+                rows = 0
         yield from self._compute_batch_deltas(group)
 
     def _compute_batch_deltas(self, states: Sequence[TopicState]) -> Iterator[TableDelta | None]:
@@ -173,7 +176,8 @@ class SourceTopics:
         """Apply a value to each named topic without changing its partitions, and return the changes."""
         pairs: list[TopicDiff] = []
         locations: list[tuple[int, int]] = []
-        chunks, locate = self.topics.chunks, self.topics.locate
+        chunks = self.topics.chunks
+        locate = self.topics.locate
         for name, value in self.screen.iterate(values.items()):
             position, index_in_chunk = locate(name)
             if index_in_chunk >= 0:
@@ -305,7 +309,8 @@ def without_older_epochs(held: bytes, fresh: bytes) -> bytes:
 
     A lagging broker reports outdated state. A negative epoch carries no information and is accepted as it is.
     """
-    old, new = column(held, Column.LEADER_EPOCH), column(fresh, Column.LEADER_EPOCH)
+    old = column(held, Column.LEADER_EPOCH)
+    new = column(fresh, Column.LEADER_EPOCH)
     if old == new:
         return fresh
     older = [

@@ -111,7 +111,8 @@ class Topic:
         health = self.cached_health
         if health is None:
             # A topic being deleted loses its leaders on purpose. Kafka's own metrics exclude it too.
-            health, settings = ALL_HEALTHY, self.settings
+            health = ALL_HEALTHY
+            settings = self.settings
             if not self.is_deleting:
                 table = table_to_classify(self)
                 health = compute_health(
@@ -166,7 +167,8 @@ class Topic:
 
     def _copy_with(self, table: bytes, settings: TopicSettings, health: PartitionHealth | None) -> Topic:
         """Return a copy with the given table, settings and cached health, without running `__init__`."""
-        topic, set_field = object.__new__(Topic), object.__setattr__
+        topic = object.__new__(Topic)
+        set_field = object.__setattr__
         set_field(topic, "name", self.name)
         set_field(topic, "id", self.id)
         set_field(topic, "is_internal", self.is_internal)
@@ -208,7 +210,9 @@ class Topic:
 @lru_cache(maxsize=256)  # Each of a topic's rows needs the result.
 def _copying_partitions(topic: Topic) -> frozenset[int]:
     """Return the topic's partitions that lack only the replicas that a reassignment is adding."""
-    adding, settings, factor = dict(topic.adding), topic.settings, topic.replication_factor
+    adding = dict(topic.adding)
+    settings = topic.settings
+    factor = topic.replication_factor
     rows = (partition_at(topic.table, index) for index in topic.moving if index < topic.partition_count)
     return frozenset(
         row.index
@@ -298,13 +302,16 @@ class TopicChunk:
 
         Cached totals are updated incrementally.
         """
-        topics, old_topics, new_topics = list(self.topics), [], []
+        topics = list(self.topics)
+        old_topics = []
+        new_topics = []
         for index, topic in places:
             old_topics.append(topics[index])
             new_topics.append(topic)
             topics[index] = topic
         chunk = TopicChunk(tuple(topics))
-        new_cache, old_cache = chunk.__dict__, self.__dict__
+        new_cache = chunk.__dict__
+        old_cache = self.__dict__
         new_cache["names"] = self.names
         if "partition_ends" in old_cache and _table_sizes(old_topics) == _table_sizes(new_topics):
             new_cache["partition_ends"] = self.partition_ends
@@ -473,10 +480,8 @@ class TopicMap:
 
 def changed_topics(before: TopicMap, after: TopicMap) -> Iterator[tuple[Topic | None, Topic | None]]:
     """Yield an (old, new) pair for each topic that was added, removed or replaced. The missing side is None."""
-    old_chunks, new_chunks = (
-        {id(chunk): chunk for chunk in before.chunks},
-        {id(chunk): chunk for chunk in after.chunks},
-    )
+    old_chunks = {id(chunk): chunk for chunk in before.chunks}
+    new_chunks = {id(chunk): chunk for chunk in after.chunks}
     removed = [chunk for key, chunk in old_chunks.items() if key not in new_chunks]
     added = [chunk for key, chunk in new_chunks.items() if key not in old_chunks]
     if [chunk.names for chunk in removed] == [chunk.names for chunk in added]:

@@ -265,7 +265,10 @@ class ClusterMismatchError(ConnectError, WrongClusterError):
         self, address: str, found: str, wanted: str, *, is_expected: bool = False, broker: int | None = None
     ) -> None:
         """Build the message. `is_expected` means that the user specified the ID. `broker` advertises the address."""
-        self.found, self.wanted, self.is_expected, self.broker = found, wanted, is_expected, broker
+        self.found = found
+        self.wanted = wanted
+        self.is_expected = is_expected
+        self.broker = broker
         clusters = f"belongs to cluster {found}, not {wanted}"
         clusters += " as required by --expect-cluster-id" if is_expected else ""
         advertised = "" if broker is None else f" (advertised by broker {broker})"

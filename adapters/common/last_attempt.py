@@ -32,7 +32,8 @@ class LastAttempt:
     def reminder(self) -> str | None:
         """Return a warning that says when the attempt was interrupted and what it left, or None if it was not."""
         try:
-            saved_at, message = self._path.stat().st_mtime, self._path.read_text("utf-8", errors="replace")
+            saved_at = self._path.stat().st_mtime
+            message = self._path.read_text("utf-8", errors="replace")
         except OSError:
             return None
         if time.time() - saved_at > _MAX_AGE_S:

@@ -296,7 +296,8 @@ def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
             is_changed = _mask_path(content["payload"], steps)
         # The payload is not an object, so the field cannot be located.
         elif content["payload"] is not None:
-            content["payload"], is_changed = MASK, True
+            content["payload"] = MASK
+            is_changed = True
     first, *rest = steps
     if isinstance(first, RecursiveStep):
         for key in _matching_keys(content, WildcardStep.ELEMENT):
@@ -352,7 +353,8 @@ def _steps_after(names: Sequence[str], steps: tuple[PathStep, ...]) -> Iterator[
     """Yield what remains of a path for each way in which it matches the parts of a flattened name."""
     if not names:
         return
-    first, rest = steps[0], steps[1:]
+    first = steps[0]
+    rest = steps[1:]
     if isinstance(first, RecursiveStep) or names[0].isdecimal():
         yield from _steps_after(names[1:], steps)
     name = first.name if isinstance(first, RecursiveStep) else first

@@ -62,7 +62,8 @@ def track(
     """
     import asyncio  # Slow to import, and the console loads this module before its first frame.
 
-    work, is_cancelled = RunningWork(title, message, last_attempt), False
+    work = RunningWork(title, message, last_attempt)
+    is_cancelled = False
     with suppress(RuntimeError):  # A plain thread has no task to cancel.
         if (task := asyncio.current_task()) is not None:
             # A second cancellation would interrupt the cleanup.

@@ -33,5 +33,6 @@ def _split_exception_line(line: str) -> tuple[str, str]:
     """Split a trace line into the last of its leading exception classes, without the package, and the message."""
     name = ""
     while found := _CLASS.match(line):
-        name, line = found[1], line[found.end() :]
+        name = found[1]
+        line = line[found.end() :]
     return name, line.strip()

@@ -48,7 +48,8 @@ class ConnectorConfig:
 
         Raises ConfigError if a `***` placeholder does not stand for a known value.
         """
-        masked_current, masked_new = self.masked(), self.masked(sets)
+        masked_current = self.masked()
+        masked_new = self.masked(sets)
         values = {}
         for name, value in sets.items():
             text = value.reveal()

@@ -125,7 +125,8 @@ async def _unconsumed_ranges(
         for index, readable in (await reader.ranges()).items():
             if isinstance(readable, AdapterError):
                 continue
-            start, end = readable.offsets.start, readable.offsets.stop
+            start = readable.offsets.start
+            end = readable.offsets.stop
             first = max(start, committed.get((name, index), start))
             if first < end:
                 yield _UnconsumedRange(reader, index, first, end)

@@ -15,7 +15,9 @@ from ktui.adapters.connectors.secrets import mask_credentials
 from ktui.adapters.tunnels.redaction import redact_url_credentials
 from ktui.frozen import frozen
 
-_TOPIC, _PARTITION, _OFFSET = "kafka_topic", "kafka_partition", "kafka_offset"
+_TOPIC = "kafka_topic"
+_PARTITION = "kafka_partition"
+_OFFSET = "kafka_offset"
 _MASKED_CREDENTIALS: Final = "://***@"
 _OFFSET_PATTERN: Final = re.compile(r"\s*(.+?)\s*:\s*(\d+)\s*=\s*(\d+)\s*")
 

@@ -49,7 +49,8 @@ class StateTimes:
 
     def observe(self, connectors: Sequence[Connector], now: float) -> tuple[Connector, ...]:
         """Record the states from a poll at `now`, and return the connectors with their state start times."""
-        previous, self._observed = self._observed, dict(_instance_states(connectors))
+        previous = self._observed
+        self._observed = dict(_instance_states(connectors))
         self._times = {
             instance: self._times.get(instance)
             if previous is None or previous.get(instance) == state

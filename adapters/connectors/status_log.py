@@ -123,7 +123,9 @@ class _StatusPartitionScanner:
         """Scan backwards for the latest record of each key, and return the times of those that match the
         expected status.
         """
-        remaining, found, span = dict(wanted), dict[InstanceId, float](), _FIRST_SPAN
+        remaining = dict(wanted)
+        found = dict[InstanceId, float]()
+        span = _FIRST_SPAN
         while remaining and end > start and self._bytes < _MAX_BYTES:
             first = max(start, end - span)
             try:
@@ -134,7 +136,8 @@ class _StatusPartitionScanner:
                 expected = remaining.pop(key)
                 if timestamp_ms >= 0 and _matches_status(value, expected):
                     found[expected.part] = timestamp_ms / 1000
-            end, span = first, 4 * span
+            end = first
+            span = 4 * span
         return found
 
     async def _latest_records(

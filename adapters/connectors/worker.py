@@ -102,7 +102,8 @@ class ConnectorListParser:
 
     def _parse_entry(self, item: Mapping[str, Any]) -> _CacheEntry:
         """Return the cached entry for a connector if its JSON is unchanged, and parse it otherwise."""
-        info, status = item["info"], item["status"]
+        info = item["info"]
+        status = item["status"]
         cached = self._entries.get(status["name"])
         if cached is not None and cached.is_final and cached.response == item:
             return cached

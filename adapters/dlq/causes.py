@@ -115,7 +115,8 @@ class _CauseAccumulator:
 
     def add(self, dead_letter: DeadLetter) -> None:
         """Add a dead letter to the totals and to the list of recent ones."""
-        record, record_id = dead_letter.record, dead_letter.id
+        record = dead_letter.record
+        record_id = dead_letter.id
         returns = times_sent_back(record.headers)
         self.record_ids.append(record_id)
         self.returned += bool(returns)
@@ -223,7 +224,8 @@ class CauseCounter:
         """
         if self._records >= MAX_COUNTED_LETTERS:
             return 0
-        deadline, reached_end = inf, True
+        deadline = inf
+        reached_end = True
         async for record in log.records(
             {partition: range(self._read[partition].stop, end) for partition, end in ends.items()}
         ):

@@ -75,7 +75,8 @@ def _spring_convention(
 
     The exception itself is nearly always Spring's wrapper, so the header with its cause takes priority.
     """
-    failed, key_failed = f"{prefix}exception-", f"{prefix}key-exception-"
+    failed = f"{prefix}exception-"
+    key_failed = f"{prefix}key-exception-"
     return HeaderConvention(
         writer,
         f"{prefix}original-topic",

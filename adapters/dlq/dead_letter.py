@@ -102,7 +102,8 @@ class DeadLetter(NamedTuple):
         """Return whether the origin may come from headers that the record already had when it failed."""
         if self.origin is None:
             return False
-        source, current_topic = self.origin.topic, self.record.topic
+        source = self.origin.topic
+        current_topic = self.record.topic
         if any(topic != source and not is_retry_topic_of(topic, source) for topic in self.source_topics):
             return True
         first = _detect_conventions(self.record.headers)[0]
@@ -177,11 +178,13 @@ def parse_dead_letter(record: Record) -> DeadLetter:
     conventions = _detect_conventions(record.headers)
     if not conventions:
         return DeadLetter(record, _create_cause(None, None, None))
-    first, latest = conventions[0], conventions[-1]
+    first = conventions[0]
+    latest = conventions[-1]
     newest = _latest_failure_headers(latest, record)
     origin = _parse_origin(first, _first_failure_headers(first, record))
     message = _header_text(newest, latest.message)
-    exception, message = _header_text(newest, latest.exception), message and normalize_error_message(message)
+    exception = _header_text(newest, latest.exception)
+    message = message and normalize_error_message(message)
     root_exception, root_message = _root_cause(latest, newest)
     if root_exception == exception and (root_message or "") in (message or ""):
         root_exception = root_message = None

@@ -37,11 +37,13 @@ class _LeaderAllowance:
         self.lock = asyncio.Lock()
         """Keeps two jobs from fetching the same batch."""
         self._gate = gate
-        self._left, self._renews_at = 0, -inf
+        self._left = 0
+        self._renews_at = -inf
 
     def available(self) -> int:
         if (now := asyncio.get_running_loop().time()) >= self._renews_at:
-            self._left, self._renews_at = ROUND_BYTES, now + ROUND_S
+            self._left = ROUND_BYTES
+            self._renews_at = now + ROUND_S
         return max(0, int(min(self._left, self._gate.spare_bytes())))
 
     def spend(self, size: int) -> None:

@@ -55,7 +55,8 @@ class BatchTimes:
 
 def read_batch_times(part: RecordSet, batch: RecordBatch, start: int) -> Steps[BatchTimes]:
     """Decode a batch, given that no record lies between `start` and it. Raises ProtocolError or NotSupportedError."""
-    offsets, timestamps = array("q"), array("q")
+    offsets = array("q")
+    timestamps = array("q")
     for chunk in _record_chunks(part.data, batch):
         offsets.extend([record.offset for record in chunk])
         timestamps.extend([-1 if record.timestamp is None else record.timestamp for record in chunk])
@@ -101,7 +102,8 @@ class BatchTimesCache:
         """Keep a batch, unless an open transaction holds it back. Only a new fetch shows how that ends."""
         if times.covered.stop > times.stable:
             return
-        log, max_age_s = _identify(topic, partition), _MAX_AGE_S if topic.id else _MAX_AGE_WITHOUT_ID_S
+        log = _identify(topic, partition)
+        max_age_s = _MAX_AGE_S if topic.id else _MAX_AGE_WITHOUT_ID_S
         self._batches.setdefault(log, []).append((times, time.monotonic() + max_age_s))
         self._order.append(log)
         self._size += times.size

@@ -27,7 +27,8 @@ def as_consumed(detail: GroupDetail) -> GroupDetail:
 
 def other_partitions(detail: GroupDetail) -> list[GroupPartition]:
     """Return the partitions that have lag although the group does not read them."""
-    parts, reads = detail.parts or (), _is_read_by(detail)
+    parts = detail.parts or ()
+    reads = _is_read_by(detail)
     if len(consumed_partitions(detail)) == len(parts):
         return []
     return [part for part in parts if part.lag and not reads(part)]
@@ -38,7 +39,8 @@ def select_consumed(detail: GroupDetail) -> Steps[tuple[GroupPartition, ...]]:
     if (cached := _cached_selection(detail)) is not None:
         return cached
     parts = detail.parts or ()
-    reads, found = _is_read_by(detail), list[GroupPartition]()
+    reads = _is_read_by(detail)
+    found = list[GroupPartition]()
     for chunk in step_chunks(parts):
         found += filter(reads, chunk)
         yield
@@ -58,7 +60,8 @@ def _cached_selection(detail: GroupDetail) -> tuple[GroupPartition, ...] | None:
 
 
 def _is_read_by(detail: GroupDetail) -> Callable[[GroupPartition], bool]:
-    seen, topics = detail.seen, frozenset(detail.assigned_topics or ())
+    seen = detail.seen
+    topics = frozenset(detail.assigned_topics or ())
     if seen is not None and seen.is_assigned and (not topics or any(each.assigned for each in seen.members)):
         is_waiting = not any(
             each.assigned for each in seen.members

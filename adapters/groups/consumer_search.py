@@ -42,7 +42,9 @@ class TopicConsumerSearch:
     def begin(self, broker: int) -> None:
         """Start a new pass over this coordinator's groups."""
         self._previous[broker] = self._found.get(broker, frozenset())
-        self._found[broker], self._checked[broker], self._reasons[broker] = frozenset(), 0, None
+        self._found[broker] = frozenset()
+        self._checked[broker] = 0
+        self._reasons[broker] = None
 
     def add(self, broker: int, asked: int, found: Collection[str], reason: str | None) -> None:
         """Record that `asked` more groups were checked, of which `found` consume the topic."""

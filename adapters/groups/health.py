@@ -155,7 +155,8 @@ def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: fl
 
     `watched_s` is the length of a one-off observation, which is sufficient if the earlier commits are known.
     """
-    stall, now = part.standing, detail.read_at
+    stall = part.standing
+    now = detail.read_at
     if stall is None or now is None or not is_overdue(part):
         return False
     steady_s = 0.0 if detail.steady_since is None else now - detail.steady_since

@@ -185,7 +185,9 @@ class LagSeries:
         if numbers and sample.end < numbers[_END - _WIDTH]:
             # The topic was recreated.
             del numbers[:]
-            self._read, self._was_at_end, self._seen_end = None, False, 0
+            self._read = None
+            self._was_at_end = False
+            self._seen_end = 0
             self._progress.offset = self._progress.pause_s = None
         self._track_off_by_one(sample, row[0])
         self._track_progress(sample, row[0] / 1000)
@@ -205,7 +207,8 @@ class LagSeries:
 
         The end offset is read after the lag, so the records written in between would look like progress.
         """
-        before, self.share_start = self.share_start, commit.offset
+        before = self.share_start
+        self.share_start = commit.offset
         position = commit.position(end)
         if before is None or commit.offset < before or not commit.told_lag or end <= self.committed:
             return position
@@ -216,18 +219,22 @@ class LagSeries:
     def _track_off_by_one(self, sample: Sample, now_ms: int) -> None:
         """Update the evidence on whether commits reach the end offset. Call this before adding the sample."""
         if sample.committed == sample.end > 0:
-            self._was_at_end, self.is_off_by_one, self._rested_ms = True, False, None
+            self._was_at_end = True
+            self.is_off_by_one = False
+            self._rested_ms = None
         elif self._numbers and self.share_start is None and self._is_resting_on_last_record:
             self._rested_ms = self._numbers[-_WIDTH]
         has_rested = self._rested_ms is not None and now_ms - self._rested_ms <= 1000 * _OFF_BY_ONE_FOLLOW_S
         if has_rested and self._numbers and self.committed < sample.committed == sample.end - 1:
             # It followed a new record at once, and stopped on the last one again.
-            self._was_at_end, self.is_off_by_one = False, True
+            self._was_at_end = False
+            self.is_off_by_one = True
 
     @property
     def _is_resting_on_last_record(self) -> bool:
         """Return whether exactly one readable record remains and has waited longer than a commit interval."""
-        numbers, read = self._numbers, self._read
+        numbers = self._numbers
+        read = self._read
         if read is None or not numbers[_END - _WIDTH] - 1 == read.record.offset == self.committed:
             return False
         since = min(self._seen_ms / 1000, inf if read.written_at is None else read.written_at)
@@ -248,7 +255,9 @@ class LagSeries:
 
     def _track_progress(self, sample: Sample, at: float) -> None:
         """Report a sample to the partition's history. Call this before adding the sample."""
-        numbers, committed, end = self._numbers, sample.committed, sample.end
+        numbers = self._numbers
+        committed = sample.committed
+        end = sample.end
         if not numbers:
             self._progress.bridge_gap(at, committed)
         elif committed != self.committed:
@@ -262,15 +271,14 @@ class LagSeries:
         _, committed, end, _, start = self._numbers[-_WIDTH:]
         if sample.committed < committed or sample.end < end:
             return 0
-        progress, skipped = self._progress, 0
+        progress = self._progress
+        skipped = 0
         if self.is_late and self._step and sample.start is not None and sample.start > committed:
             was_interrupted = progress.is_interrupted or sample.at - progress.sampled_at > 2 * WINDOW_S
             # Offsets that move in a group that has stopped were reset on purpose.
             if not progress.interruptions.is_empty if was_interrupted else self.has_backlog:
-                before, after = (
-                    Offsets(start, committed, end),
-                    Offsets(sample.start, sample.committed, sample.end),
-                )
+                before = Offsets(start, committed, end)
+                after = Offsets(sample.start, sample.committed, sample.end)
                 skipped = count_skipped(before, after, self._step, was_interrupted=was_interrupted)
         if not skipped:
             self._step = usual_step(self._step, sample.committed - committed)
@@ -308,7 +316,8 @@ class LagSeries:
             return GroupPartition(
                 *key, end, end, owner, growth, LagStatus.OK, 0, known_start, 0, 0.0, self._throughput()
             )
-        samples, has_unread = Samples._make(_COLUMNS(self._numbers)), self.has_unread
+        samples = Samples._make(_COLUMNS(self._numbers))
+        has_unread = self.has_unread
         if lag and not has_unread and not self.is_off_by_one:
             samples = samples.without_lag()
         has_unread = has_unread and not (lag == 1 and self._may_be_marker)
@@ -333,7 +342,8 @@ class LagSeries:
 
     def _count_lost(self, samples: Samples) -> int | None:
         """Count the lost records, except for offsets that are known to hold nothing unprocessed."""
-        deleted, read = count_lost_records(samples), self._read
+        deleted = count_lost_records(samples)
+        read = self._read
         if not deleted:
             return deleted
         if (
@@ -386,11 +396,13 @@ class LagSeries:
 
     def _update_first_unread(self) -> None:
         """Recompute the offset of the first unread record, and note when it was first seen to exist."""
-        offset, read = max(self.committed + self.is_off_by_one, self._numbers[-1]), self._read
+        offset = max(self.committed + self.is_off_by_one, self._numbers[-1])
+        read = self._read
         is_known = read is not None and read.from_offset <= offset <= read.record.offset
         self.first_unread = read.record.offset if read is not None and is_known else offset
         if self.first_unread >= self._seen_end:
-            self._seen_end, self._seen_ms = self._numbers[_END - _WIDTH], self._numbers[-_WIDTH]
+            self._seen_end = self._numbers[_END - _WIDTH]
+            self._seen_ms = self._numbers[-_WIDTH]
 
     def may_need_fetch(self, now: float) -> bool:
         """Return whether there is an unread record that no recent fetch covers."""
@@ -408,7 +420,9 @@ class LagSeries:
 
         `written` is the write time estimated from the end offsets.
         """
-        now, offset, read = time.monotonic(), self.first_unread, self._read
+        now = time.monotonic()
+        offset = self.first_unread
+        read = self._read
         if not self.may_need_fetch(now):
             return None
         is_known = read is not None and read.record.offset == offset and read.written_at is not None
@@ -435,7 +449,9 @@ class LagSeries:
         if record is POSTPONED:
             self._postpone_fetch()
             return
-        now, before, was_blocked = time.monotonic(), self._read, self.is_blocked_by_transaction
+        now = time.monotonic()
+        before = self._read
+        was_blocked = self.is_blocked_by_transaction
         age_s = None if record.written_ms is None else time.time() - record.written_ms / 1000
         if self._watched_at is not None and age_s is not None and record.offset == self._fetch_offset:
             age_s = now - self._watched_at
@@ -457,7 +473,8 @@ class LagSeries:
 
     def _postpone_fetch(self) -> None:
         """Treat the record as unreadable until it is fetched. An outdated one would overstate the time lag."""
-        read, offset = self._read, self._fetch_offset
+        read = self._read
+        offset = self._fetch_offset
         if offset != self.first_unread:
             return
         if read is not None and read.from_offset <= offset:
@@ -478,7 +495,8 @@ class LagSeries:
 
     def _time_lag(self, key: TopicPartition, ranges: OffsetRangeCache) -> tuple[float | None, bool]:
         """Return the age of the first unread record, None if unknown, and whether it is only a lower bound."""
-        now, offset = time.monotonic(), self.first_unread
+        now = time.monotonic()
+        offset = self.first_unread
         read = self._read if self._read is not None and self._read.from_offset <= offset else None
         seen_at = min(self._seen_ms / 1000, ranges.seen_at(key, offset))
         at = None if read is None else read.written_at
@@ -487,7 +505,8 @@ class LagSeries:
         if at is not None and read is not None and read.record.is_denied:
             # A later record's time is only a lower bound, and none at all once the group has passed that record.
             may_precede = ranges.written(key, offset) is None and now - read.read_at < _OUTDATED_S
-            seen_at, at = min(at, seen_at) if read.record.offset == offset or may_precede else seen_at, None
+            seen_at = min(at, seen_at) if read.record.offset == offset or may_precede else seen_at
+            at = None
         is_exact = at is not None and read is not None and read.record.offset == offset
         if not is_exact and (written := ranges.written(key, offset)) is not None:
             at = written.at
@@ -511,7 +530,8 @@ def count_lost_records(samples: Samples) -> int | None:
     fetched before the start offset may be outdated. A loss therefore counts only when two consecutive samples
     show it.
     """
-    committed, start = samples.committed[-1], samples.starts[-1]
+    committed = samples.committed[-1]
+    start = samples.starts[-1]
     if samples.is_beyond_end:
         return None
     if committed == samples.ends[-1]:
@@ -562,7 +582,8 @@ def downgrade_busy_stalls(
         yield
     if not busy:
         return tuple(parts)
-    adjusted, pace = [], StepTimer()
+    adjusted = []
+    pace = StepTimer()
     for part in parts:
         is_waiting = part.status is LagStatus.STALLED and (part.member and part.member.id) in busy
         adjusted.append(replace(part, status=LagStatus.WARNING) if is_waiting else part)
@@ -574,7 +595,8 @@ def downgrade_busy_stalls(
 
 def _status_from_progress(samples: Samples, time_lag_s: float | None) -> LagStatus:
     """Return OK, REWIND, STALLED or WARNING, depending on how the offset and lag changed in the window."""
-    committed, lags = samples.committed, samples.lags
+    committed = samples.committed
+    lags = samples.lags
     if 0 in lags:
         return LagStatus.OK
     if any(map(gt, committed, committed[1:])):
@@ -592,7 +614,8 @@ def _grows_across_commits(samples: Samples) -> bool:
     earlier sample's end offset gives the least lag that it can have left.
     """
     committed = samples.committed
-    first, last = committed.count(committed[0]), committed.index(committed[-1])
+    first = committed.count(committed[0])
+    last = committed.index(committed[-1])
     return last > 0 and samples.ends[last - 1] - committed[last] > min(samples.lags[: first + 1])
 
 
@@ -601,7 +624,8 @@ def _has_stopped(samples: Samples) -> bool:
 
     The time since the last commit must exceed the time for which commits were observed.
     """
-    ats, committed = samples.ats, samples.committed
+    ats = samples.ats
+    committed = samples.committed
     if min(samples.ends) <= committed[-1]:
         return False
     changes = [

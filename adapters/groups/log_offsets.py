@@ -124,7 +124,8 @@ async def ranges_at_new_leaders(
     leaders = LeaderMap(filter(None, map(topics.get, names)))
     await client.refresh_leaders(leaders, names)
     moved = [key for key in keys if leaders.leader(key) not in (old_leader, NO_LEADER)]
-    ranges, at = known_values(await client.offset_ranges(moved, leaders)), time.monotonic()
+    ranges = known_values(await client.offset_ranges(moved, leaders))
+    at = time.monotonic()
     return LeaderRanges(
         {key: (offsets.end, at) for key, offsets in ranges.items()},
         {key: offsets.first for key, offsets in ranges.items()},

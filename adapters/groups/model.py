@@ -290,7 +290,8 @@ class PartitionsWithTotals(tuple[GroupPartition, ...]):
 
 def with_totals(parts: Iterable[GroupPartition]) -> Steps[PartitionsWithTotals]:
     """Return the partitions together with their lag totals, computed incrementally."""
-    result, totals = PartitionsWithTotals(parts), []
+    result = PartitionsWithTotals(parts)
+    totals = []
     for chunk in step_chunks(result):
         if committed := [part for part in chunk if part.committed is not None]:
             totals.append(_aggregate(committed))
@@ -375,7 +376,8 @@ class GroupDetail:
         """Return the seconds until the lag reaches zero at the current trend, or None if unknown or it is not
         shrinking.
         """
-        lag, trend = self.lag, self.trend
+        lag = self.lag
+        trend = self.trend
         if lag == 0:
             return 0.0
         return None if lag is None or trend is None or trend >= 0 else lag / -trend

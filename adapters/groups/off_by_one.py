@@ -42,7 +42,8 @@ def was_at_end(committed_at: float, written_at: float) -> bool:
 
 def detect_off_by_one(partitions: Collection[ObservedPartition]) -> Steps[bool]:
     """Mark all partitions of a group if it is off by one, and return whether its commits are known to reach the end."""
-    short_count, is_known = 0, False
+    short_count = 0
+    is_known = False
     for chunk in step_chunks(partitions):
         for partition in chunk:
             reaches_end = partition.reaches_end()

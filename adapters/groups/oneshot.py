@@ -135,7 +135,8 @@ class GroupReader(GroupLister):
     def _note_unread(self, groups: Iterable[GroupListing], reports: Mapping[str, GroupReport]) -> None:
         """Bring `unread` up to date after a poll of these groups."""
         for group in groups:
-            report, where = reports.get(group.name), broker_location(group.coordinator)
+            report = reports.get(group.name)
+            where = broker_location(group.coordinator)
             fault = None if report else self._faults.get((JobKind.GROUPS, where))
             if report is not None and (report.has_moved or report.is_loading):
                 fault = ReadFailure(JobKind.GROUPS, where, UNLOADED, time.time(), kind=FailureKind.OTHER)
@@ -147,7 +148,8 @@ class GroupReader(GroupLister):
     async def _observe(self, groups: Sequence[GroupListing], store: GroupStore, over_s: float) -> None:
         """Poll the groups for this many seconds."""
         pause = min(PERIOD_S, over_s / MIN_TREND_POLLS)
-        self._pattern_queue, until = CommitPatternQueue(), time.monotonic() + over_s
+        self._pattern_queue = CommitPatternQueue()
+        until = time.monotonic() + over_s
         while time.monotonic() < until:
             due_at = time.monotonic() + pause
             await self._load_commit_patterns(store, due_at)
@@ -182,7 +184,8 @@ class GroupReader(GroupLister):
     async def settings_of(self, details: Iterable[GroupDetail]) -> Mapping[str, TopicSettings]:
         """Return the settings of the topics on which these groups have lag, as far as they can be read."""
         names = {part.topic for detail in details for part in detail.parts or () if part.lag}
-        early, self._early_settings = self._early_settings, None
+        early = self._early_settings
+        self._early_settings = None
         try:
             if early is not None and names and names <= early[0]:
                 return {name: settings for name, settings in (await early[1]).items() if name in names}

@@ -39,7 +39,8 @@ def build_group_partitions(
 
     Returns None if they have not been read. `report` is the coordinator's report.
     """
-    description, offsets = report.seen, report.offsets or {}
+    description = report.seen
+    offsets = report.offsets or {}
     has_members = (
         description.is_live if description is not None else listed is None or listed.state not in EMPTY_STATES
     )
@@ -49,7 +50,8 @@ def build_group_partitions(
     has_assignments = description is not None and all(
         member.assigned is not None for member in description.members
     )
-    keys, owners = list(offsets), dict[TopicPartition, Member]()
+    keys = list(offsets)
+    owners = dict[TopicPartition, Member]()
     for chunk in step_chunks(() if description is None else description.assignments()):
         keys += {key for key, _ in chunk if key not in offsets and key not in owners}
         owners.update(chunk)
@@ -57,9 +59,11 @@ def build_group_partitions(
     keys = yield from sorted_in_steps(keys, _KEY)
     is_shared = listed is not None and listed.type is GroupType.SHARE
     reaches_end = is_shared or (yield from detect_off_by_one(list(series.values())))
-    parts, pace = [], StepTimer()
+    parts = []
+    pace = StepTimer()
     for key in keys:
-        owner, known = owners.get(key), series.get(key)
+        owner = owners.get(key)
+        known = series.get(key)
         if key in offsets and known is not None and key in ranges.ends:
             # Use the sampled offset: a newer commit would show no lag against an older end offset.
             is_assigned = owner is not None or (has_members and not has_assignments)
@@ -85,5 +89,6 @@ def _partition_without_lag(
     hidden: Collection[str],
 ) -> GroupPartition:
     """Build a `GroupPartition` that has offsets and an owner, but no lag or status."""
-    end, start = ranges.ends.get(key), ranges.starts.get(key)
+    end = ranges.ends.get(key)
+    start = ranges.starts.get(key)
     return GroupPartition(*key, committed, end, owner, start=start, is_hidden=key[0] in hidden)

@@ -93,7 +93,8 @@ class GroupPoller:
         is_topic_idle: Callable[[str], bool] = lambda topic: False,
     ) -> None:
         self.snapshot = snapshot
-        self.pace, self.idle_step_s = 1.0, IDLE_STEP_S
+        self.pace = 1.0
+        self.idle_step_s = IDLE_STEP_S
         self.cycle_s: float | None = None
         """The interval of an unattended poller, which saves CPU time by handling all brokers' responses together."""
         self._held_since: float | None = None
@@ -183,7 +184,8 @@ class GroupPoller:
 
     def _refresh_after_outage(self) -> None:
         """Poll as soon as the cluster is reachable again, so that failures do not outlast the outage."""
-        was_unreachable, self._was_unreachable = self._was_unreachable, self.snapshot().is_unanswered
+        was_unreachable = self._was_unreachable
+        self._was_unreachable = self.snapshot().is_unanswered
         if was_unreachable and not self._was_unreachable:
             self.refresh()
 
@@ -215,7 +217,8 @@ class GroupPoller:
         """Start every polling job that is due."""
         if self._interest is LIST_THEN_UNREAD and self.view.is_listed:
             self.set_interest(unread_groups(self.view))
-        is_idle, self._next_job_at = self._interest.is_nothing, inf
+        is_idle = self._interest.is_nothing
+        self._next_job_at = inf
         if is_idle and not self._priority_groups and time.monotonic() < self.rounds.due_at:
             self._schedule_leader_requests()
             return
@@ -271,7 +274,8 @@ class GroupPoller:
         job = CoordinatorJob(JobKind.GROUPS, broker)
         if self._jobs.is_running(job):
             return
-        requested, now = self._requested.setdefault(broker, set()), time.monotonic()
+        requested = self._requested.setdefault(broker, set())
+        now = time.monotonic()
         if self.cycle_s is None:
             if self._is_due(job, GROUPS_INTERVAL_S):
                 requested.clear()
@@ -285,7 +289,8 @@ class GroupPoller:
 
     def _schedule_consumer_search(self, broker: int) -> None:
         """Start searching the broker's groups for consumers of the selected topic, if that is due."""
-        job, readers = CoordinatorJob(JobKind.READERS, broker), self._consumer_search
+        job = CoordinatorJob(JobKind.READERS, broker)
+        readers = self._consumer_search
         if (
             readers is not None
             and self._store.has_list(broker)
@@ -333,9 +338,11 @@ class GroupPoller:
 
     def _visible_groups(self, broker: int) -> list[GroupListing]:
         """Return the visible groups that the broker coordinates."""
-        by_name, names = self.view.by_name, self._interest.groups
+        by_name = self.view.by_name
+        names = self._interest.groups
         if self._visible_source[0] is not by_name or self._visible_source[1] is not names:
-            self._visible_source, self._visible = (by_name, names), {}
+            self._visible_source = (by_name, names)
+            self._visible = {}
             for group in filter(None, map(by_name.get, sorted(names))):
                 self._visible.setdefault(group.coordinator, []).append(group)
         return self._visible.get(broker, [])
@@ -511,7 +518,8 @@ class GroupPoller:
         )
         spent = 0
         for names in _batch_by_partition_count(reports):
-            committed, leaders = self._store.committed(names), await self._partitions_by_leader(names)
+            committed = self._store.committed(names)
+            leaders = await self._partitions_by_leader(names)
             count = sum(len(indexes) for parts in leaders.values() for indexes in parts.values())
             spent += count
             schedule.requested += count
@@ -548,7 +556,8 @@ class GroupPoller:
         parts = (await group_by_leader_async(self.snapshot().topics, iter_partitions(*waiting))).get(
             leader, {}
         )
-        committed, keys = self._store.committed(names), iter_partitions(*waiting)
+        committed = self._store.committed(names)
+        keys = iter_partitions(*waiting)
         unchanged = await self._store.write(self._store.unchanged_offsets_in_steps(names))
         try:
             ranges = await fetch_lagging_ranges(self._pool, leader, parts, unchanged.values())
@@ -614,6 +623,7 @@ def _batch_by_partition_count(reports: Mapping[str, GroupReport]) -> Iterator[li
         count += len(report.offsets or ())
         if count >= MAX_PARTITIONS_PER_REQUEST:
             yield names
-            names, count = [], 0
+            names = []
+            count = 0
     if names:
         yield names

@@ -109,11 +109,14 @@ class GroupProblems:
     ) -> list[Problem]:
         """Return the current problems of all groups, linked to their possible causes, and update `is_known`."""
         unavailable = [broker for broker in snapshot.brokers if broker.state in DOWN_BROKER_KINDS]
-        keys, is_offline = connectors or {}, bool(Availability(snapshot).offline)
+        keys = connectors or {}
+        is_offline = bool(Availability(snapshot).offline)
         if view is self._view and (unavailable, keys, is_offline) == self._causes:
             return self._problems
-        self._view, self._causes = view, (unavailable, keys, is_offline)
-        before, self._assessments = self._assessments, {}
+        self._view = view
+        self._causes = (unavailable, keys, is_offline)
+        before = self._assessments
+        self._assessments = {}
         for name, detail in view.details.items():
             if _can_skip(detail):
                 continue
@@ -303,7 +306,8 @@ def _lost_record_problems(detail: GroupDetail, *, must_run: bool) -> Iterator[Pr
         if is_in_use
         else []
     )
-    kind, lost = ProblemKind.GROUP_LOSING_RECORDS, sum(part.lost or 0 for part in affected)
+    kind = ProblemKind.GROUP_LOSING_RECORDS
+    lost = sum(part.lost or 0 for part in affected)
     if (loss := detail.activity.loss) and not is_disposable(detail):
         yield _build_problem(kind, Severity.RED, detail, loss.at, lost=lost + loss.records)
     elif affected and has_members(detail):
@@ -327,7 +331,8 @@ def _lag_problem(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Proble
 
 
 def _no_consumers_problem(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Problem:
-    since, waited_s = _stopped_since(detail, parts), max(map(unread_s, parts))
+    since = _stopped_since(detail, parts)
+    waited_s = max(map(unread_s, parts))
     return _build_problem(
         ProblemKind.GROUP_BEHIND, _severity(parts), detail, since, time_lag_s=waited_s, members=0
     )
@@ -335,7 +340,8 @@ def _no_consumers_problem(detail: GroupDetail, parts: Sequence[GroupPartition]) 
 
 def _stopped_group_notes(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Iterator[Problem]:
     """Yield a note for a group that may be a finished job. It has a time lag if it may also be a recent outage."""
-    since, waited_s = _stopped_since(detail, parts), max(map(unread_s, parts))
+    since = _stopped_since(detail, parts)
+    waited_s = max(map(unread_s, parts))
     has_traffic = waited_s < INACTIVE_S or any(part.pace and part.pace.written for part in parts)
     if has_traffic and (detail.read_at or 0.0) - (since or 0.0) < INACTIVE_S and not is_disposable(detail):
         yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, time_lag_s=waited_s)
@@ -423,7 +429,8 @@ def _update_causes(
     needed = _blocking_brokers(found, snapshot) if gone else frozenset()
     blocking = [broker for broker in gone if broker.id in needed]
     last_left_at = max((broker.since or 0.0 for broker in unavailable if broker.id in needed), default=0.0)
-    problems, standalone = [], {}
+    problems = []
+    standalone = {}
     for problem in found.problems:
         listed_at = entry.standalone_since.get(problem.key)
         # A broker that left after the problem was listed did not cause it, even if it now blocks the group too.

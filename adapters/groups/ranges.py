@@ -35,7 +35,8 @@ class EndTimes:
 
     def add(self, end: int, at: float) -> None:
         """Record that `end` was the end offset at time `at`, and drop expired entries."""
-        ends, ats = self._ends, self._ats
+        ends = self._ends
+        ats = self._ats
         if ends and end == ends[-1]:
             ats[-1] = max(at, ats[-1])
             return
@@ -52,7 +53,8 @@ class EndTimes:
         after = bisect_right(self._ends, offset)
         if not 0 < after < len(self._ends):
             return None
-        (first, last), (since, until) = self._ends[after - 1 : after + 1], self._ats[after - 1 : after + 1]
+        first, last = self._ends[after - 1 : after + 1]
+        since, until = self._ats[after - 1 : after + 1]
         return WriteTimeEstimate(since + (offset - first) / (last - first) * (until - since), until - since)
 
     def absent_at(self, offset: int) -> float:

@@ -181,7 +181,8 @@ class RecordSearch:
         """Fetch until each search has ended, or return False when the allowance runs out."""
         together = 1 if self._allowance else _CONCURRENT_FETCHES
         while searches:
-            requests, searches = _split_into_requests(searches), []
+            requests = _split_into_requests(searches)
+            searches = []
             for start in range(0, len(requests), together):
                 max_bytes = self._allowance.available() if self._allowance else _RESPONSE_BYTES
                 if not max_bytes:
@@ -233,7 +234,8 @@ class RecordSearch:
         self, search: _Search, part: RecordSet, *, was_alone: bool
     ) -> Steps[FirstRecord | _Search | None]:
         """Return the result of a search, or its next fetch, or None if the partition cannot be read now."""
-        position, mode = search.position, search.mode
+        position = search.position
+        mode = search.mode
         batches = (
             batch for batch in part.visible if batch.last_offset >= position.offset and not batch.is_control
         )
@@ -298,7 +300,8 @@ def _split_into_requests(searches: Iterable[_Search]) -> list[Sequence[_Search]]
 def _continue_after(search: _Search, part: RecordSet, *, was_alone: bool) -> FirstRecord | _Search | None:
     """Return what `_advance` does, for a response without a record."""
     position, offset, mode, _ = search
-    stable, end = part.header.last_stable, part.header.high_watermark
+    stable = part.header.last_stable
+    end = part.header.high_watermark
     if 0 <= end <= part.next_offset:
         return FirstRecord(end, None, stable)
     if mode.reads_committed and part.is_held_back:

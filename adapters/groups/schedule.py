@@ -73,18 +73,14 @@ class GroupPollSchedule:
             if not by_coordinator:
                 return []
             self.lasts_s = max(self.least_s, min(MAX_CYCLE_S, self.requested / _AVERAGE_PARTITIONS_PER_S))
-            self._remaining, self._ends_at, self.requested = (
-                dict(by_coordinator),
-                now + self.lasts_s * max(1.0, pace),
-                0,
-            )
+            self._remaining = dict(by_coordinator)
+            self._ends_at = now + self.lasts_s * max(1.0, pace)
+            self.requested = 0
         broker = next(filter(is_free, self._remaining), None)
         if broker is None:
             return []
-        batch, rest = (
-            self._remaining[broker][:GROUPS_PER_REQUEST],
-            self._remaining[broker][GROUPS_PER_REQUEST:],
-        )
+        batch = self._remaining[broker][:GROUPS_PER_REQUEST]
+        rest = self._remaining[broker][GROUPS_PER_REQUEST:]
         self._remaining[broker] = rest
         if not rest:
             del self._remaining[broker]

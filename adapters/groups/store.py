@@ -110,7 +110,8 @@ class GroupStore:
 
     def use_ledger(self, ledger: ActivityLedger) -> None:
         """Continue the histories in `ledger`, which outlives this store."""
-        self._ledger, self._series = ledger, {}
+        self._ledger = ledger
+        self._series = {}
 
     async def write(self, steps: Steps[T]) -> T:
         """Run one of the store's incremental methods under the write lock, and return its result.
@@ -181,7 +182,8 @@ class GroupStore:
 
     def take_availability(self, availability: Availability) -> None:
         """Record which groups cannot be listed now. Call this before storing a list."""
-        self._lists.is_offline, self._is_offline = availability.may_be_offline, availability.is_offline
+        self._lists.is_offline = availability.may_be_offline
+        self._is_offline = availability.is_offline
         if (fault := availability.fault(time.time())) is None:
             self.clear_fault(*OFFLINE_FAILURE_KEY)
         else:
@@ -280,7 +282,8 @@ class GroupStore:
         found: dict[str, CommittedOffsets] = {}
         pace = StepTimer()
         for name in names:
-            series, unchanged = self._series.get(name, {}), dict(self.offsets_of(name))
+            series = self._series.get(name, {})
+            unchanged = dict(self.offsets_of(name))
             for key, committed in self.offsets_of(name).items():
                 if (known := series.get(key)) is not None and known.committed != committed.offset:
                     if known.is_late:
@@ -315,15 +318,18 @@ class GroupStore:
         for name, offsets in committed.items():
             if name not in self._reports:
                 continue  # It was deleted meanwhile.
-            series, record = self._series.setdefault(name, {}), self._ledger.of(name)
+            series = self._series.setdefault(name, {})
+            record = self._ledger.of(name)
             report = self._reports[name].report
             yield from keep_only(series, offsets)
             if report.offsets is not None and len(record.progress) > len(series):
                 yield from keep_only(record.progress, offsets)
             moved: set[str] = set()
             for key in common_partitions(offsets, ends):
-                (end, at), start = ends[key], self._ranges.starts.get(key)
-                commit, is_new = offsets[key], key not in series
+                end, at = ends[key]
+                start = self._ranges.starts.get(key)
+                commit = offsets[key]
+                is_new = key not in series
                 if is_new:
                     series[key] = LagSeries(record.progress_of(key))
                 known = series[key]
@@ -383,7 +389,8 @@ class GroupStore:
 
     def commit_patterns_in_steps(self, name: str, habits: GroupCommitPatterns) -> Steps[None]:
         """Store how the group committed before monitoring began, as read from `__consumer_offsets`."""
-        series, clock_offset_s = self._series.get(name, {}), _clock_offset_s()
+        series = self._series.get(name, {})
+        clock_offset_s = _clock_offset_s()
         record = self._ledger.of(name)
         for key in habits.of.keys() & series.keys():
             offset, moved_at, paused_s = habits.of[key]
@@ -421,7 +428,8 @@ class GroupStore:
         """Rebuild and publish the details of the queued groups, then evict the oldest groups if the cache is
         too large.
         """
-        dirty, self._dirty = self._dirty, {}
+        dirty = self._dirty
+        self._dirty = {}
         if not dirty:
             return
         rebuilt: dict[str, GroupDetail] = {}
@@ -430,7 +438,8 @@ class GroupStore:
             if entry is None:
                 continue  # It was deleted meanwhile.
             report = entry.report
-            listed, series = self.view.by_name.get(name), self._series.get(name, {})
+            listed = self.view.by_name.get(name)
+            series = self._series.get(name, {})
             parts = yield from build_group_partitions(report, listed, series, self._ranges)
             uncommitted = yield from without_empty(entry.uncommitted, self._ranges)
             record = self._ledger.of(name)
@@ -465,8 +474,10 @@ class GroupStore:
         self, name: str, entry: _TimedReport, parts: tuple[GroupPartition, ...] | None
     ) -> GroupDetail:
         """Build a group's `GroupDetail` from its latest report and its history."""
-        (report, read_at, uncommitted), record = entry, self._ledger.of(name)
-        presence, (stopped_at, topics) = record.presence, record.stopped or (None, None)
+        report, read_at, uncommitted = entry
+        record = self._ledger.of(name)
+        presence = record.presence
+        stopped_at, topics = record.stopped or (None, None)
         return GroupDetail(
             name=name,
             seen=report.seen,
@@ -500,7 +511,8 @@ class GroupStore:
 
         The monotonic clock stops during a suspend, so earlier samples would appear too recent.
         """
-        before, self._clock_offset_s = self._clock_offset_s, _clock_offset_s()
+        before = self._clock_offset_s
+        self._clock_offset_s = _clock_offset_s()
         if abs(self._clock_offset_s - before) > _SUSPEND_THRESHOLD_S:
             self._series.clear()
             self._ledger.clear_progress()

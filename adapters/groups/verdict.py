@@ -52,7 +52,9 @@ class Verdict(NamedTuple):
 
 def judge(detail: GroupDetail, watched_s: float | None = None, *, must_run: bool = False) -> Steps[Verdict]:
     """Return a group's progress. `watched_s` is the length of a one-off observation."""
-    stuck, stopped, lagging = list[GroupPartition](), list[GroupPartition](), list[GroupPartition]()
+    stuck = list[GroupPartition]()
+    stopped = list[GroupPartition]()
+    lagging = list[GroupPartition]()
     lags: set[int | None] = set()
     absence_s = absent_s(detail)
     is_gone = not has_members(detail) and (absence_s is None or absence_s >= FAR_BEHIND_S)
@@ -131,7 +133,8 @@ def has_finished_run(detail: GroupDetail) -> bool:
     """Return whether a job has just caught up and left, going by the produce rate instead of record timestamps."""
     if has_members(detail) or detail.manned_at is None or (absent_s(detail) or 0.0) >= FAR_BEHIND_S:
         return False
-    parts, activity = as_consumed(detail).parts, detail.activity
+    parts = as_consumed(detail).parts
+    activity = detail.activity
     if not parts or detail.is_partial or activity.stuck or activity.restarted:
         return False
     return all(
@@ -148,7 +151,8 @@ def _has_stopped(part: GroupPartition, detail: GroupDetail) -> bool:
 
 def _trend(detail: GroupDetail, lagging: Sequence[GroupPartition], *, is_one_off: bool) -> GroupProgress:
     """Judge a group that is far behind. Only commits show its speed: the lag of a finished job grows too."""
-    activity, has_just_committed = detail.activity, any(part.standing is None for part in lagging)
+    activity = detail.activity
+    has_just_committed = any(part.standing is None for part in lagging)
     if not (has_members(detail) or is_recently_active(detail) or activity.losing_ground):
         return GroupProgress.UNKNOWN
     if activity.was_slow and activity.awaits_commit and has_finished_run(detail):

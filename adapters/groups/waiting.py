@@ -35,7 +35,10 @@ class WaitingGroups:
     ) -> TransactionsSnapshot:
         """Return the scan with the waiting groups of each transaction. An unchanged result is the same object."""
         if scan is not self._scan:
-            self._scan, self._joined, self._groups, self._positions = scan, scan, None, {}
+            self._scan = scan
+            self._joined = scan
+            self._groups = None
+            self._positions = {}
         if scan.transactions and groups is not self._groups:
             self._groups = groups
             consumers = self._consumers(groups, snapshot)
@@ -53,7 +56,8 @@ class WaitingGroups:
     ) -> dict[TopicPartition, dict[str, int]]:
         """Return the position of each group on each partition that has an open transaction."""
         found: dict[TopicPartition, dict[str, int]] = {t.topic_partition: {} for t in self._scan.transactions}
-        before, self._positions = self._positions, {}
+        before = self._positions
+        self._positions = {}
         for name, detail in groups.details.items():
             entry = before.get(name)
             if entry is None or entry[0] is not detail:

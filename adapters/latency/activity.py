@@ -47,7 +47,9 @@ class ActivityLog:
 
 def activity_between(before: BrokerCounters, after: BrokerCounters, seconds: float) -> Activity:
     """Return what a broker did between two readings."""
-    rates, old, new = rates_between(before, after, seconds), before.requests, after.requests
+    rates = rates_between(before, after, seconds)
+    old = before.requests
+    new = after.requests
     times = {
         phase: _current_ms(old.produce.get(phase, Timer()), timer) for phase, timer in new.produce.items()
     }
@@ -104,5 +106,6 @@ def _lifetime_totals(counters: BrokerCounters) -> tuple[float | None, ...]:
 
 
 def _largest_shares(rates: Mapping[str, float]) -> tuple[tuple[str, float], ...]:
-    total, busiest = sum(rates.values()), nlargest(_MAX_SHARES, rates, key=rates.__getitem__)
+    total = sum(rates.values())
+    busiest = nlargest(_MAX_SHARES, rates, key=rates.__getitem__)
     return tuple((name, rates[name] / total) for name in busiest if rates[name])

@@ -55,7 +55,8 @@ def unchecked_causes(activity: Activity) -> list[Cause]:
 
 def _without_frozen_idle(latency: BrokerLatency) -> BrokerLatency:
     """Drop an idle time that did not grow at all although the broker responds: the endpoint served a cached scrape."""
-    response, activity = latency.response, latency.activity
+    response = latency.response
+    activity = latency.activity
     if activity is None or activity.handler_idle != 0 or activity.produce_requests:
         return latency
     if response is None or latency.response_error or response.delay_ms >= SLOW_MS:
@@ -65,7 +66,8 @@ def _without_frozen_idle(latency: BrokerLatency) -> BrokerLatency:
 
 def _judge(latency: BrokerLatency, peers: Sequence[BrokerLatency]) -> BrokerLatency:
     """Judge a broker by everything except replication."""
-    response, activity = latency.response, latency.activity or Activity()
+    response = latency.response
+    activity = latency.activity or Activity()
     stalls = response is not None and _stalls(response, activity)
     is_blamed_for = dict.fromkeys(_exhausted_resources(activity, stalls=stalls), True)
     if response and stalls and not is_blamed_for:

@@ -30,14 +30,16 @@ async def measure_latency(
 
     `on_progress` receives the seconds that are left of the duration, and the wait for each awaited endpoint.
     """
-    metrics, timeout_s = MetricsPoller(state, ExactRates(), snapshot), state.target.timeout_s
+    metrics = MetricsPoller(state, ExactRates(), snapshot)
+    timeout_s = state.target.timeout_s
     poller = LatencyPoller(state, snapshot, metrics, period_s=_PERIOD_S, is_patient=True)
     ends_at = time.monotonic() + (duration_s or DEFAULT_DURATION_S)
     async with asyncio.TaskGroup() as tasks:
         running = [tasks.create_task(poller.run()), tasks.create_task(metrics.run())]
         while True:
             await asyncio.sleep(_PROGRESS_INTERVAL_S)
-            latency, left_s = poller.assess(), ends_at - time.monotonic()
+            latency = poller.assess()
+            left_s = ends_at - time.monotonic()
             waits = {} if duration_s else _awaited_endpoints(poller, latency)
             awaits_probes = not duration_s and -left_s < MIN_SAMPLES * timeout_s and _lacks_probes(latency)
             if left_s <= 0 and not waits and not awaits_probes:

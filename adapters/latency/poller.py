@@ -43,8 +43,11 @@ class LatencyPoller:
         is_patient: bool = False,
     ) -> None:
         """Subscribe to `metrics`, which the caller runs. `is_patient` gives all probes their own connections."""
-        self._state, self._snapshot, self._metrics = state, snapshot, metrics
-        self._base_period_s, self._is_patient = period_s, is_patient
+        self._state = state
+        self._snapshot = snapshot
+        self._metrics = metrics
+        self._base_period_s = period_s
+        self._is_patient = is_patient
         self._responses: defaultdict[tuple[int, str | None, int | None], ResponseLog] = defaultdict(
             ResponseLog
         )
@@ -78,7 +81,8 @@ class LatencyPoller:
             # The brokers' counters grew while the monotonic clock stood still, and the network may be another one.
             self._activity.clear()
             self._responses.clear()
-        snapshot, clock = self._snapshot(), time.monotonic()
+        snapshot = self._snapshot()
+        clock = time.monotonic()
         for gone in self._responses.keys() - map(_identity, snapshot.brokers):
             del self._responses[gone]
         verdicts = diagnose(
@@ -101,7 +105,8 @@ class LatencyPoller:
         return self._base_period_s * size_factor * min(self._state.pace, _MAX_PACE)
 
     async def _probe(self, broker: Broker) -> None:
-        log, pool = self._responses[_identity(broker)], self._state.pool
+        log = self._responses[_identity(broker)]
+        pool = self._state.pool
         is_patient = self._is_patient or log.needs_patience or pool.silence_s(broker.id) > 0
         try:
             if broker.state is BrokerState.UP:
@@ -122,7 +127,8 @@ class LatencyPoller:
         self._activity[broker].add(counters, read_at, next_in_s)
 
     def _measurements(self, broker: Broker, clock: float) -> BrokerLatency:
-        log, metrics = self._responses[_identity(broker)], self._metrics
+        log = self._responses[_identity(broker)]
+        metrics = self._metrics
         metrics_error = metrics.errors.get(broker.id) if metrics else None
         if metrics_error:
             self._activity.pop(broker.id, None)

@@ -46,7 +46,8 @@ class ResponseLog:
             self.needs_patience = probe.ms >= _VERY_SLOW_MS
             self._recent.append((now, probe.ms, probe.has_timed_out))
             self.history_ms.append(probe.ms)
-            minute, fastest = int(now // 60), self._fastest_by_minute
+            minute = int(now // 60)
+            fastest = self._fastest_by_minute
             fastest[minute] = min(probe.ms, fastest.get(minute, probe.ms))
             while (oldest := next(iter(fastest))) < minute - _BASELINE_MINUTES:
                 del fastest[oldest]
@@ -64,7 +65,8 @@ class ResponseLog:
         if sum(not has_timed_out for _, _, has_timed_out in self._recent) < MIN_SAMPLES:
             return None
         measured = [ms for _, ms, _ in self._recent]
-        baseline, fastest = min(self._fastest_by_minute.values()), min(measured)
+        baseline = min(self._fastest_by_minute.values())
+        fastest = min(measured)
         # A stall also holds back the probes that were due during it ("coordinated omission"), so add those.
         step = 1000 * period_s + fastest
         times = sorted(

@@ -24,7 +24,8 @@ class ConfigReaders:
     """The owner of a pool's reader, which is created on first use and replaced along with the cluster."""
 
     def __init__(self, pool: BrokerPool, target: ConnectionConfig) -> None:
-        self._pool, self._target = pool, target
+        self._pool = pool
+        self._target = target
         self.source: ZooKeeperSource | None = None
         """The source whose session the reader shares."""
         self.topic_ids: Mapping[str, bytes | None] = {}
@@ -34,7 +35,8 @@ class ConfigReaders:
         self.policy = pool.guard.policy
         self.policy.is_overridden = target.configs_from_brokers
         self.policy.check_outage = partial(check_outage, pool, target.timeout_s)
-        pool.config_reader, pool.on_close = self.get, self._close
+        pool.config_reader = self.get
+        pool.on_close = self._close
 
     def get(self) -> TopicConfigReader:
         if self.current is None or self.current.identity is not self._pool.identity:

@@ -49,7 +49,9 @@ class ConfigSourcePoller(Poller):
         self, state: PollState, readers: ConfigReaders, settings: SettingsPoller, topics: TopicsPoller
     ) -> None:
         super().__init__(state)
-        self._readers, self._settings, self._topics = readers, settings, topics
+        self._readers = readers
+        self._settings = settings
+        self._topics = topics
         self._policy = readers.policy
         readers.topic_ids = topics.ids
         self._source: object = None
@@ -125,7 +127,8 @@ class ConfigSourcePoller(Poller):
             return snapshot
         if snapshot.discovered_outage is not None:
             return snapshot
-        reason, kind = self._outage_reason(reader), FailureKind.ZOOKEEPER_SUSPECTED
+        reason = self._outage_reason(reader)
+        kind = FailureKind.ZOOKEEPER_SUSPECTED
         fault = ReadFailure(DISCOVERED_ZOOKEEPER, self.where, reason, time.time(), kind=kind)
         return replace(snapshot, faults=(*snapshot.faults, fault))
 
@@ -158,7 +161,8 @@ class ConfigSourcePoller(Poller):
 
     def _start_pass(self, reader: TopicConfigReader) -> None:
         if reader.reach in _ANY_BUT_DOWN:
-            self._policy.pass_allowed_in, self._pass_until = _ANY_BUT_DOWN, time.monotonic() + _MIN_PASS_S
+            self._policy.pass_allowed_in = _ANY_BUT_DOWN
+            self._pass_until = time.monotonic() + _MIN_PASS_S
             self._settings.refresh_all()
 
     def _end_finished_pass(self) -> None:
@@ -203,7 +207,8 @@ class ConfigSourcePoller(Poller):
 
     def _note_age(self, note: tuple[float, str] | None) -> None:
         if note != self._noted:
-            self._noted, (read_at, reason) = note, note or (None, None)
+            self._noted = note
+            read_at, reason = note or (None, None)
             stamp = replace(self.state.stamp(), happened_at=read_at)
             self.state.sink(
                 [SourceState(stamp, TOPIC_CONFIGS, self.where, reason, kind=FailureKind.NOT_REFRESHED)]

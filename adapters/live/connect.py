@@ -173,7 +173,8 @@ class LiveCluster(Generic[Maker]):
         from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
         from ktui.adapters.groups.poller import GroupPoller
 
-        snapshot, poll = self.pictures.snapshot, self.poll
+        snapshot = self.pictures.snapshot
+        poll = self.poll
         return GroupPoller(
             self.pool,
             snapshot,
@@ -421,7 +422,8 @@ def _with_other_sources(
     poll: PollSource, brokers: BrokerLookup, publisher: Maker, *, knows_sizes: bool
 ) -> LiveCluster[Maker]:
     """Return the cluster with the polling source, and with ZooKeeper and the metadata log if they are configured."""
-    target, access = poll.state.target, brokers.zookeeper
+    target = poll.state.target
+    access = brokers.zookeeper
     zookeeper = None if access is None else access.source(lambda: poll.state.expected_cluster_id)
     brokers.config_readers.source = zookeeper
     if zookeeper is not None:

@@ -232,7 +232,8 @@ async def check_connection(
     Pass a shared `opener` so that rejected credentials are not retried.
     """
     pool = BrokerPool((address,), security, connector=opener)
-    client, started_at = KafkaClient(pool, timeout_s=timeout_s), perf_counter()
+    client = KafkaClient(pool, timeout_s=timeout_s)
+    started_at = perf_counter()
     try:
         versions = await client.on_broker(ApiKey.API_VERSIONS, address, api_versions)
         cluster_id = await client.on_broker(ApiKey.METADATA, address, read_cluster_id)

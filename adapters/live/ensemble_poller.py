@@ -31,7 +31,8 @@ class EnsemblePoller(Poller):
         return _PERIOD_S if self._is_complete else _DEGRADED_PERIOD_S
 
     async def poll(self) -> None:
-        self._is_complete, zookeeper = False, self._zookeeper
+        self._is_complete = False
+        zookeeper = self._zookeeper
         if self.state.mode is Mode.KRAFT:
             self._report(None)
         elif zookeeper.has_read_members and zookeeper.last_error() is None:

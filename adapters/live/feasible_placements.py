@@ -13,7 +13,8 @@ def placement_obstacle(snapshot: ClusterSnapshot, problem: Problem) -> str | Non
     if problem.next is SuggestedAction.FREE_SPACE:
         reason = _why_not_balance(snapshot, problem.about.broker)
         return reason and f"{reason}, so enlarge the disk or lower the retention"
-    factor, topic = problem.replication_factor, snapshot.topics.get(problem.about.topic or "")
+    factor = problem.replication_factor
+    topic = snapshot.topics.get(problem.about.topic or "")
     if not can_reach_factor(polled_brokers(snapshot), factor, topic):
         return f"fewer than {factor} brokers can take replicas now"
     return None

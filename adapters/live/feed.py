@@ -84,7 +84,8 @@ class Feed:
         self._thread = threading.Thread(target=self._run, name="ktui-feed", daemon=True)
         self._thread.start()
         self._is_ready.wait()
-        pending, self._pending_calls = self._pending_calls, []
+        pending = self._pending_calls
+        self._pending_calls = []
         for call in pending:
             call()
 
@@ -100,7 +101,9 @@ class Feed:
 
     def stop(self, limit_s: float = 1.0) -> None:
         """Cancel all work, and wait up to `limit_s` seconds for the thread to end."""
-        loop, task, thread = self._loop, self._task, self._thread
+        loop = self._loop
+        task = self._task
+        thread = self._thread
         if loop is None or task is None or thread is None:
             return
         if thread.is_alive():

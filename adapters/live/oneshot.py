@@ -163,7 +163,8 @@ class OpenCluster:
         """Hand the running command the doubts about its report. A plan has them among its warnings."""
         if (notes := METADATA_NOTES.get()) is None or self.confirmation is None or self._for_change:
             return
-        snapshot, view = self._publisher.snapshot(), self.confirmation.view
+        snapshot = self._publisher.snapshot()
+        view = self.confirmation.view
         topics = sorted(view.topics.keys() & (self.poll_state.scope.topics or ()))
         has_fault = any(fault.what == CUT_OFF_FAULT for fault in snapshot.faults)
         with naming_cluster(cluster_options(self.target)):
@@ -172,7 +173,8 @@ class OpenCluster:
     async def confirmed_snapshot(self) -> ClusterSnapshot:
         """Return `snapshot`, compared among brokers now. When following changes, a poller would do that only later."""
         self._needs_confirmation = True
-        snapshot, listeners = await self.snapshot(), self._cluster.poll.missing_listeners
+        snapshot = await self.snapshot()
+        listeners = self._cluster.poll.missing_listeners
         await listeners.poll()  # Until then, a broker that lacks ktui's listener looks stopped.
         return self._with_newest_faults(snapshot, {listeners.what})
 
@@ -361,7 +363,8 @@ class OpenCluster:
         """Return whether the cluster cannot notice a dead broker. If ZooKeeper is out of reach, ask a broker."""
         if snapshot.is_metadata_frozen or self.zookeeper is not None:
             return snapshot.is_metadata_frozen
-        poll, is_working = self._cluster.poll, None
+        poll = self._cluster.poll
+        is_working = None
         if snapshot.mode is not Mode.KRAFT and poll.config_source is not None:
             is_working = await poll.config_source.is_zookeeper_working()
         if is_working is None:

@@ -101,7 +101,8 @@ class PollSource:
         self.topics = self._create_topics_poller(
             ahead, with_settings=with_settings, counts_hidden=counts_hidden
         )
-        self.each_controller, self.cut_off = EachControllerPoller(self.state), CutOffPoller(self.state)
+        self.each_controller = EachControllerPoller(self.state)
+        self.cut_off = CutOffPoller(self.state)
         self.kind = ModePoller(self.state, self.settings.on_releases, snapshot=snapshot)
         self.controller = self._create_controller_poller(config_readers)
         self.brokers = self._create_brokers_poller(snapshot)
@@ -111,7 +112,8 @@ class PollSource:
         self.moving = ReassignmentsPoller(
             self.state, snapshot, is_resting=lambda: scope.follows_changes and self.topics.is_resting
         )
-        self._snapshot, self._on_rates = snapshot, on_rates
+        self._snapshot = snapshot
+        self._on_rates = on_rates
         self._select_pollers(
             with_settings=with_settings,
             with_log_dirs=with_log_dirs,
@@ -189,7 +191,8 @@ class PollSource:
         are needed.
         """
         self.certificates = CertificatesPoller(self.state)
-        pool, controllers = self.state.pool, self.state.controllers
+        pool = self.state.pool
+        controllers = self.state.controllers
         if any(broker_pool.security.protocol.has_tls for broker_pool in (pool, controllers)):
             self._pollers.append(self.certificates)
         self.throttles = ThrottlesPoller(self.state, (self.moving, self.topics), self._topic_names)
@@ -266,7 +269,8 @@ class PollSource:
         """
         if not self.state.scope.has_health:
             return
-        before, self._under_replicated = self._under_replicated, frozenset(short)
+        before = self._under_replicated
+        self._under_replicated = frozenset(short)
         if self._under_replicated - before:
             self.brokers.hurry()
             if self.state.scope.follows_changes:

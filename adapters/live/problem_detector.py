@@ -137,7 +137,8 @@ class ProblemDetector:
             self._checked_snapshot = None
         if self._checked_snapshot is not snapshot:
             self._check_snapshot(snapshot, now)
-        self._last_inputs, self.changes_at = inputs, connector_problems.next_escalation_time(connectors, now)
+        self.changes_at = connector_problems.next_escalation_time(connectors, now)
+        self._last_inputs = inputs
         found = [
             with_feasible_step(snapshot, problem)
             for check in TIME_DEPENDENT_CHECKS
@@ -184,7 +185,8 @@ class ProblemDetector:
         self._disks.follow(snapshot, now)
         self._flapping.follow(snapshot, now)
         if self._checked_snapshot is None or not is_same_except_quorum(snapshot, self._checked_snapshot):
-            paced, limits = self._screen.iterate, self.limits
+            paced = self._screen.iterate
+            limits = self.limits
             found = [problem for check in paced(CLUSTER_CHECKS) for problem in check(snapshot)]
             found += self._catching_up.check(snapshot, limits, now)
             found += [problem for check in paced(TOPIC_CHECKS) for problem in check(snapshot, limits)]

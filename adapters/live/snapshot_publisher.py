@@ -102,7 +102,8 @@ class SnapshotPublisher:
     def _schedule_update(self) -> None:
         """Schedule the next batch, unless one is already scheduled."""
         if not self._is_due:
-            self._is_due, loop = True, asyncio.get_running_loop()
+            loop = asyncio.get_running_loop()
+            self._is_due = True
             loop.call_at(max(loop.time() + COALESCE_S, self._next_at), self._run_scheduled_update)
 
     def _run_scheduled_update(self) -> None:
@@ -114,7 +115,9 @@ class SnapshotPublisher:
 
     def _reduce(self) -> None:
         """Apply the pending events, and call `on_change` if the snapshot changed. An error is stored for `flush`."""
-        events, self._pending_events, self._is_due = self._pending_events, [], False
+        events = self._pending_events
+        self._pending_events = []
+        self._is_due = False
         before = self.reducer.snapshot
         try:
             self.reducer.apply(events)

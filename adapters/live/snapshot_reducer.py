@@ -113,7 +113,8 @@ class SnapshotReducer:
         """Apply a batch of events in one pass, and return the new snapshot, or the same object if nothing changed."""
         if not events:
             return self.snapshot
-        before, seen_at = self.snapshot, events[-1].stamp.seen_at
+        before = self.snapshot
+        seen_at = events[-1].stamp.seen_at
         identity = before
         for event in events:
             identity = self._apply_event(event, identity)
@@ -266,13 +267,15 @@ class SnapshotReducer:
 
     def _apply_reassignments(self, event: MovingChanged) -> None:
         """Apply the list of running reassignments to every source's topics."""
-        moving, adding = event.moving, event.adding
+        moving = event.moving
+        adding = event.adding
         changed = {
             name
             for name in moving.keys() | self._moving.keys()
             if (moving.get(name), adding.get(name)) != (self._moving.get(name), self._adding.get(name))
         }
-        self._moving, self._adding = moving, adding
+        self._moving = moving
+        self._adding = adding
         updates = {name: moving.get(name, ()) for name in changed}
         changes = {
             source: (view.topics, view.set_moving(updates, adding))
@@ -325,7 +328,8 @@ class SnapshotReducer:
 
     def _dated(self, reported: Controller, previous: Controller | None) -> Controller:
         """Return a report with the start that its origin gave earlier, or marked if ktui may have missed that."""
-        was_blind, self._may_have_missed_election = self._may_have_missed_election, False
+        was_blind = self._may_have_missed_election
+        self._may_have_missed_election = False
         if reported.since is not None:
             return reported
         if previous is not None and previous.since is not None and _is_same_controller(previous, reported):
@@ -419,7 +423,8 @@ class SnapshotReducer:
             broker = next((b for b in brokers if b.id == controller.id and b.host), None)
             endpoint = f"{broker.host}:{broker.port}" if broker else None
         if previous is not None and _is_same_controller(previous, controller):
-            since, may_be_earlier = controller.since or previous.since, previous.may_be_earlier
+            since = controller.since or previous.since
+            may_be_earlier = previous.may_be_earlier
         else:
             since = controller.since or (seen_at if previous is not None else None)
             may_be_earlier = controller.may_be_earlier

@@ -147,11 +147,14 @@ class StatePublisher(SnapshotPublisher):
         self.picture = ClusterState()
         self._on_state = on_picture
         self._listeners: list[StateListener] = []
-        self._rates, self._groups = self.picture.rates, self.picture.groups
+        self._rates = self.picture.rates
+        self._groups = self.picture.groups
         self._connectors = self.picture.connectors
-        self._transactions, self._waiting_groups = self.picture.transactions, WaitingGroups()
+        self._transactions = self.picture.transactions
+        self._waiting_groups = WaitingGroups()
         self._latency = self.picture.latency
-        self._flows, self._standby = self.picture.flows, StandbyMarker()
+        self._flows = self.picture.flows
+        self._standby = StandbyMarker()
         self._uses_worker_thread = is_beside
         self._is_building = False
         """Whether the worker thread is building a state. Only that thread may use the reducer until it finishes."""
@@ -182,7 +185,8 @@ class StatePublisher(SnapshotPublisher):
 
         In an idle console, they wait for the state of the next broker poll, but never for more than one tick.
         """
-        before, self._rates = self._rates, view
+        before = self._rates
+        self._rates = view
         for listener in self._listeners:
             listener.rates(view)
         if not (self._uses_worker_thread and self.picture.rates is before and view.is_only_later(before)):
@@ -205,7 +209,8 @@ class StatePublisher(SnapshotPublisher):
 
     def take_latency(self, view: LatencySnapshot) -> None:
         """Store the brokers' latency. The console builds a state every second, so only a verdict needs one now."""
-        before, self._latency = self._latency, view
+        before = self._latency
+        self._latency = view
         has_verdict = view.slow_brokers or before.slow_brokers or not view.is_like(before)
         if has_verdict or not self._uses_worker_thread:
             self._schedule_update()
@@ -223,7 +228,8 @@ class StatePublisher(SnapshotPublisher):
 
     def _schedule_update(self) -> None:
         """Schedule the next cluster state, unless one is already scheduled or being built."""
-        is_due, self._is_due = self._is_due, True
+        is_due = self._is_due
+        self._is_due = True
         if not (is_due or self._is_building):
             loop = asyncio.get_running_loop()
             loop.call_at(max(loop.time() + COALESCE_S, self._next_at), self._run_scheduled_update)
@@ -235,7 +241,9 @@ class StatePublisher(SnapshotPublisher):
         if self.is_held():
             asyncio.get_running_loop().call_later(HOLD_CHECK_INTERVAL_S, self._run_scheduled_update)
         elif self._uses_worker_thread:
-            self._is_due, self._is_building, updates = False, True, self._take_pending_updates()
+            updates = self._take_pending_updates()
+            self._is_due = False
+            self._is_building = True
             future = daemon_thread.start(partial(self._build_state, updates), "ktui-picture")
             future.add_done_callback(partial(self._on_state_built, updates))
         else:
@@ -243,7 +251,8 @@ class StatePublisher(SnapshotPublisher):
 
     def flush(self) -> None:
         """Build a cluster state from the pending events now, and publish it if it has changed."""
-        self._is_due, updates = False, self._take_pending_updates()
+        updates = self._take_pending_updates()
+        self._is_due = False
         self._publish(updates, *self._build_state(updates))
 
     def _on_state_built(
@@ -256,7 +265,8 @@ class StatePublisher(SnapshotPublisher):
         if isinstance(outcome := future.result(), Exception):
             log.error("failed to build the cluster state", exc_info=outcome)
             outcome = self.picture, False
-        deferred, self._deferred = self._deferred, []
+        deferred = self._deferred
+        self._deferred = []
         try:
             for work in deferred:
                 work()
@@ -267,7 +277,8 @@ class StatePublisher(SnapshotPublisher):
 
     def _take_pending_updates(self) -> _PendingUpdates:
         """Remove the pending events, and return them with the latest state of the other parts."""
-        events, self._pending_events = self._pending_events, []
+        events = self._pending_events
+        self._pending_events = []
         return _PendingUpdates(
             events=events,
             rates=self._rates,
@@ -285,7 +296,8 @@ class StatePublisher(SnapshotPublisher):
 
         This can run on any thread, because it does not use the event loop.
         """
-        reducer, before = self.reducer, self.picture
+        reducer = self.reducer
+        before = self.picture
         is_complete = True
         try:
             connectors = updates.connectors.connectors
@@ -298,9 +310,12 @@ class StatePublisher(SnapshotPublisher):
         except Exception:
             log.exception("failed to apply metadata updates")
             is_complete = False
-        snapshot, timeline = reducer.snapshot, reducer.timeline.view
-        groups, transactions = updates.groups, updates.transactions
-        self.problems.slow_brokers, self.problems.flows = updates.latency.slow_brokers, updates.flows
+        snapshot = reducer.snapshot
+        timeline = reducer.timeline.view
+        groups = updates.groups
+        transactions = updates.transactions
+        self.problems.slow_brokers = updates.latency.slow_brokers
+        self.problems.flows = updates.flows
         try:
             groups = self._standby.mark(groups, updates.flows.checkpointed)
             transactions = self._waiting_groups.attach(transactions, groups, snapshot)
@@ -325,7 +340,8 @@ class StatePublisher(SnapshotPublisher):
 
     def _publish(self, updates: _PendingUpdates, state: ClusterState, is_complete: bool) -> None:
         """Notify the listeners, publish the state if it is new, and schedule a resync if events were lost."""
-        loop, before = asyncio.get_running_loop(), self.picture
+        loop = asyncio.get_running_loop()
+        before = self.picture
         self._next_at = loop.time() + BATCH_S
         if not is_complete and self._resync_timer is None:
             has_failed_again = loop.time() - self._resynced_at < MAX_RESYNC_DELAY_S
@@ -350,7 +366,8 @@ class StatePublisher(SnapshotPublisher):
         """Schedule a new state for when the problems change through time alone, even if no event arrives."""
         if self._problem_timer is not None:
             self._problem_timer.cancel()
-        delay_s, self._problem_timer = self.problems.changes_at - time.time(), None
+        delay_s = self.problems.changes_at - time.time()
+        self._problem_timer = None
         if delay_s < inf:
             self._problem_timer = asyncio.get_running_loop().call_later(
                 max(0.0, delay_s), self._schedule_update
@@ -362,7 +379,8 @@ class StatePublisher(SnapshotPublisher):
         Sources report only changes, so after a lost event a partition would otherwise keep showing its old
         leader.
         """
-        self._resync_timer, self._resynced_at = None, asyncio.get_running_loop().time()
+        self._resynced_at = asyncio.get_running_loop().time()
+        self._resync_timer = None
         self.run_with_reducer(self.reducer.forget_topics)
         self.on_lost()
 

@@ -88,7 +88,8 @@ class LogFollower:
 
         If `gap` is given, a gap event with that reason comes first.
         """
-        before, previous_offset = self.image, self._tail.applied
+        before = self.image
+        previous_offset = self._tail.applied
         with freeze_allocations(MIN_OBJECTS_TO_FREEZE):
             image = await self._load_image()
         stamp = self._stamp()
@@ -99,7 +100,8 @@ class LogFollower:
         if gap is not None:
             reason = f"{gap}; changes from offset {previous_offset:,} to {self._tail.applied:,} are unknown"
             events.insert(0, Gap(stamp, reason))
-        self.image, self.must_load = image, False
+        self.image = image
+        self.must_load = False
         self.first_load = self.first_load or FirstLoad(self.offset, stamp.seen_at, self._cluster_id)
         sink([*events, *self._leader_change_events(stamp)])
 
@@ -131,15 +133,19 @@ class LogFollower:
 
     def reset(self) -> None:
         """Discard the image, so that the next load reports the complete state."""
-        self.image, self.must_load = None, True
+        self.image = None
+        self.must_load = True
 
     async def _load_image(self) -> MetadataImage:
         """Build a new image up to a current high watermark.
 
         The next fetch is in flight while the previous response is decoded.
         """
-        tail, image = LogTail(0, 0), self._create_image()
-        until, until_at, retries = _UNKNOWN, 0.0, 0
+        tail = LogTail(0, 0)
+        image = self._create_image()
+        until = _UNKNOWN
+        until_at = 0.0
+        retries = 0
         pending_fetch = self._start_fetch(tail)
         try:
             while True:
@@ -147,24 +153,25 @@ class LogFollower:
                 if self._poll_state.log.is_pending:
                     self._poll_state.log.set_state(LogState.LOADING)
                 if fetched.snapshot is not None:
-                    tail, image = (
-                        LogTail(fetched.snapshot.end_offset, fetched.snapshot.epoch),
-                        self._create_image(),
-                    )
+                    tail = LogTail(fetched.snapshot.end_offset, fetched.snapshot.epoch)
+                    image = self._create_image()
                     received = asyncio.Event()
                     pending_fetch = self._start_fetch(tail, received)
                     await load_snapshot(self._snapshot_fetcher(fetched.snapshot), image, received.set)
                     continue
                 if fetched.diverging is not None:
-                    tail, image = LogTail(0, 0), self._create_image()
+                    tail = LogTail(0, 0)
+                    image = self._create_image()
                     pending_fetch = self._start_fetch(tail)
                     continue
                 if until < 0 or not is_recent(until_at):
-                    until, until_at = fetched.high_watermark, self._requested_at
+                    until = fetched.high_watermark
+                    until_at = self._requested_at
                 committed = self._take_committed(tail, fetched)
                 is_caught_up = 0 <= until <= tail.applied
                 if is_caught_up and not is_recent(until_at) and retries < _MAX_CATCH_UP_RETRIES:
-                    is_caught_up, retries = False, retries + 1
+                    is_caught_up = False
+                    retries = retries + 1
                 if not is_caught_up:
                     pending_fetch = self._start_fetch(tail)
                     await asyncio.sleep(0)
@@ -238,7 +245,8 @@ class LogFollower:
             self._cluster_id = self._poll_state.cluster_id
         fetched = await self.leading.send(ask, wait_s=wait_s)
         self.leading.update_leader(fetched.leader)
-        self._high_watermark, self._requested_at = fetched.high_watermark, requested_at
+        self._high_watermark = fetched.high_watermark
+        self._requested_at = requested_at
         return fetched
 
     def _take_committed(self, tail: LogTail, fetched: FetchedLog) -> list[LogBatch]:
@@ -303,13 +311,16 @@ class LogTail:
         Raises `CorruptLogBatchError` for corrupt or non-contiguous batches. It then buffers none, because only the
         following batch reveals an epoch that is too high.
         """
-        offset, epoch, batches = self.next_offset, self.last_epoch, []
+        offset = self.next_offset
+        epoch = self.last_epoch
+        batches = []
         for batch in iter_log_batches(bytes(records), offset=offset):
             if batch.last_offset < self.next_offset:
                 continue
             if batch.base_offset != offset or batch.epoch < epoch:
                 raise CorruptLogBatchError(0, f"batch {batch.base_offset} does not follow offset {offset}")
-            offset, epoch = batch.last_offset + 1, batch.epoch
+            offset = batch.last_offset + 1
+            epoch = batch.epoch
             batches.append(batch)
         self._held += batches
 
@@ -318,7 +329,8 @@ class LogTail:
         ready: list[LogBatch] = []
         while self._held and self._held[0].last_offset < high_watermark:
             batch = self._held.popleft()
-            self.applied, self._applied_epoch = batch.last_offset + 1, batch.epoch
+            self.applied = batch.last_offset + 1
+            self._applied_epoch = batch.epoch
             ready.append(batch)
         return ready
 
@@ -340,7 +352,8 @@ async def load_snapshot(
     The next slice is in flight while the previous one is decoded. `on_received` is called when the last slice
     arrives, before it is decoded. Raises ProtocolError if the snapshot is corrupt or incomplete.
     """
-    reader, position = SnapshotReader(), 0
+    reader = SnapshotReader()
+    position = 0
     pending_fetch = asyncio.ensure_future(fetch(0))
     try:
         while True:

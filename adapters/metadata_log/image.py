@@ -99,7 +99,8 @@ class MetadataImage:
 
     def _drain_journal(self) -> BatchJournal:
         """Return the current journal and replace it with an empty one."""
-        journal, self.state.journal = self.state.journal, BatchJournal()
+        journal = self.state.journal
+        self.state.journal = BatchJournal()
         return journal
 
     def _apply(self, batch: LogBatch, at: float | None) -> Steps[None]:
@@ -115,7 +116,8 @@ class MetadataImage:
     def _apply_change(self, change: MetadataChange, epoch: int, at: float | None) -> None:
         """Apply one change, or buffer it until the open transaction ends. An aborted transaction is discarded."""
         if isinstance(change, TransactionMark):
-            buffered, self._transaction = self._transaction, [] if change is TransactionMark.BEGIN else None
+            buffered = self._transaction
+            self._transaction = [] if change is TransactionMark.BEGIN else None
             if change is TransactionMark.END:
                 for pending in buffered or ():
                     self.state.apply(pending, epoch, at)
@@ -216,7 +218,8 @@ def _diff_configs(
     """Return the changed config values by resource, with None for removed values."""
     by_resource: dict[ConfigResource, dict[str, str | None]] = {}
     for resource in older.keys() | newer.keys():
-        old_values, new_values = older.get(resource, {}), newer.get(resource, {})
+        old_values = older.get(resource, {})
+        new_values = newer.get(resource, {})
         changes = {
             name: new_values.get(name)
             for name in old_values.keys() | new_values.keys()

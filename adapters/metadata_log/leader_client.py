@@ -80,7 +80,8 @@ class QuorumLeaderClient:
                 failures.append(error)  # this address now belongs to another cluster, but others may not
                 self._drop_address(address)
             else:
-                self.address, self._controllers.are_doubtful = address, False
+                self.address = address
+                self._controllers.are_doubtful = False
                 return response
         self._controllers.are_doubtful = True
         if all(map(_is_unreachable_or_foreign, failures)):
@@ -89,7 +90,9 @@ class QuorumLeaderClient:
 
     def reset(self) -> None:
         """Forget the leader and epoch, because an unreachable or replaced cluster may restart its epochs from 1."""
-        self.epoch, self.leader, self.address = 0, None, None
+        self.epoch = 0
+        self.leader = None
+        self.address = None
 
     def update_leader(self, leader: Leader) -> None:
         """Update the leader, the epoch and the controller addresses from a response by the leader."""

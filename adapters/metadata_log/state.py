@@ -215,9 +215,11 @@ class MetadataState:
             case AclAdded() | AclRemoved():
                 self._apply_acl(change)
             case MigrationStateSet(state=state):
-                self.migration_state, self.journal.has_new_mode = state, True
+                self.migration_state = state
+                self.journal.has_new_mode = True
             case LeaderElected():
-                self.leader, self.journal.has_new_leader = (change.id, epoch), True
+                self.leader = (change.id, epoch)
+                self.journal.has_new_leader = True
                 self.elected_at = at
             case UnreadableRecord():
                 self._count_unreadable(change)
@@ -310,7 +312,8 @@ class TopicSettingsResolver:
     def set_defaults(self, defaults: TopicSettings) -> bool:
         """Set the defaults from the static broker configs, and return whether they changed."""
         has_changed = defaults != self.defaults
-        self.defaults, self._cluster_settings = defaults, None
+        self.defaults = defaults
+        self._cluster_settings = None
         return has_changed
 
     def resolve(self, topic: str) -> TopicSettings:

@@ -35,7 +35,9 @@ _UNKNOWN: Final = (NOT_LOADED, NOT_LOADED, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET,
 _CLOCK_CHECK_INTERVAL: Final = 64
 _INT: Final = array("i").itemsize
 _COLUMNS: Final = len(Column)
-_REPLICAS, _ISR, _VERSION = int(Column.REPLICAS), int(Column.ISR), int(Column.VERSION)
+_REPLICAS = int(Column.REPLICAS)
+_ISR = int(Column.ISR)
+_VERSION = int(Column.VERSION)
 
 _NO_REASSIGNMENTS: Final[Mapping[int, tuple[bool, tuple[int, ...] | None]]] = {}
 LeaderIsrChange: TypeAlias = tuple[int, int, tuple[int, int]]
@@ -71,13 +73,15 @@ class PartitionTableBuilder:
         """Set consecutive partitions from a packed table, starting at index `first`."""
         is_untouched = self._values is None and not self._added
         if is_untouched and first == 0 and len(table) >= len(self._table):
-            self._table, self.rows = table, count_partitions(table)
+            self.rows = count_partitions(table)
+            self._table = table
         elif is_untouched and first == self.rows:
             parts = (part for col in Column for part in (column(self._table, col), column(table, col)))
             self._table = b"".join(parts)
             self.rows = count_partitions(self._table)
         else:
-            values, rows = memoryview(table).cast("i"), count_partitions(table)
+            values = memoryview(table).cast("i")
+            rows = count_partitions(table)
             for offset in range(rows):
                 self._put_row(first + offset, values[offset::rows].tolist())
 
@@ -115,7 +119,8 @@ class PartitionTableBuilder:
         """Return the packed table, with missing partition indexes marked as not loaded."""
         if not self._added:
             return self._table if self._values is None else self._values.tobytes()
-        before, rows = self.rows, max(self._added) + 1
+        before = self.rows
+        rows = max(self._added) + 1
         values = array("i")
         for col in Column:
             values.extend(self.values[col * before : (col + 1) * before])
@@ -245,13 +250,13 @@ class TopicsImage:
 
     def finish(self) -> Steps[TopicsChange]:
         """End the batch: build new tables for the changed topics and return the changes, yielding to the event loop."""
-        pace, change = (
-            StepTimer(),
-            TopicsChange(removed=self._deleted_names(), created=list(self._created.values())),
-        )
-        by_id, moves = self.by_id, self._reassignments
+        pace = StepTimer()
+        change = TopicsChange(removed=self._deleted_names(), created=list(self._created.values()))
+        by_id = self.by_id
+        moves = self._reassignments
         for number, (topic, table, rows) in enumerate(self._updated_tables()):
-            previous, moving = by_id[topic], moves.get(topic)
+            previous = by_id[topic]
+            moving = moves.get(topic)
             moved = tuple(sorted(moving)) if moving else ()
             adding = tuple((index, moving[index][1] or ()) for index in moved) if moving else ()
             state = by_id[topic] = TopicState(
@@ -264,8 +269,11 @@ class TopicsImage:
                 pace.restart()
         names = ((self.by_id.get(topic), index) for topic, index in self._unclean)
         change.unclean = [(state.name, index) for state, index in names if state is not None]
-        self._builders, self._bulk_updates = {}, {}
-        self._created, self._removed, self._unclean = {}, [], []
+        self._builders = {}
+        self._bulk_updates = {}
+        self._created = {}
+        self._removed = []
+        self._unclean = []
         return change
 
     def _updated_tables(self) -> Iterator[tuple[bytes, bytes, bytes | None]]:
@@ -381,14 +389,19 @@ def apply_leader_isr_changes(
         at = ends[number] - _COLUMNS * size + index
         if at <= last or index >= size:
             return None
-        last, epoch_at, isr_at = at, at + size, at + _ISR * size
-        leader, epoch, isr = values[at], values[epoch_at], values[isr_at]
+        last = at
+        epoch_at = at + size
+        isr_at = at + _ISR * size
+        leader = values[at]
+        epoch = values[epoch_at]
+        isr = values[isr_at]
         epoch_now = epoch
         if leader_now == LEADER_UNCHANGED:
             leader_now = leader
         else:  # naming a leader increments the epoch, even if the leader is the same (KIP-500)
             epoch_now += 1
-            values[at], values[epoch_at] = leader_now, epoch_now
+            values[at] = leader_now
+            values[epoch_at] = epoch_now
         if isr_now == ISR_UNCHANGED:
             isr_now = isr
         else:
@@ -404,9 +417,12 @@ def _split_tables(
     tables: bytes, ends: list[int], rows: bytes, row_counts: Counter[int]
 ) -> list[UpdatedTable]:
     """Split the concatenated tables and changed rows back into one result per topic."""
-    results, start, first = [], 0, 0
+    results = []
+    start = 0
+    first = 0
     for number, end in enumerate(ends):
         after = first + ROW_BYTES * row_counts[number]
         results.append(UpdatedTable(tables[_INT * start : _INT * end], rows[first:after]))
-        start, first = end, after
+        start = end
+        first = after
     return results

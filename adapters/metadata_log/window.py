@@ -66,7 +66,8 @@ class WindowReader:
 
     async def read(self, span_s: float) -> LogWindow:
         """Read the last `span_s` seconds. Raises AdapterError if not even the newest batch can be read."""
-        end, step = self._start.offset, _FIRST_STEP
+        end = self._start.offset
+        step = _FIRST_STEP
         newest = next(_checked_batches(await self._fetch(end - 1, 1), end - 1), None)
         if newest is None:
             raise ProtocolError("its records from before the start have expired")

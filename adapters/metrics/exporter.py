@@ -91,14 +91,17 @@ class MetricsExporter:
 
     async def _watch_all_groups(self) -> None:
         """Keep marking every group as visible, so that its members and time lag are polled."""
-        groups, names = self._cluster.groups, None
-        groups.cycle_s, details = self._interval_s, None
+        groups = self._cluster.groups
+        names = None
+        groups.cycle_s = self._interval_s
+        details = None
         while True:
             if groups.view.by_name is not names:
                 names = groups.view.by_name
                 groups.set_interest(GroupInterest(has_list=True, groups=frozenset(names)))
             if groups.view.details is not details:
-                details, count = groups.view.details, _count_group_partitions(groups.view)
+                details = groups.view.details
+                count = _count_group_partitions(groups.view)
                 groups.pace = max(1.0, count / GROUP_PARTITIONS_PER_S / self._interval_s)
             await _next_check()
 
@@ -108,10 +111,12 @@ class MetricsExporter:
         Changes to brokers and partitions are rendered at once. New offsets wait briefly for the groups of their cycle.
         """
         due_at = time.monotonic() + 2 * self._interval_s  # Data that is no longer updated must expire.
-        rendered, groups = _group_readings(state.groups), state.groups
+        rendered = _group_readings(state.groups)
+        groups = state.groups
         while time.monotonic() < due_at:
             await _next_check()
-            latest, poller = self._cluster.pictures.picture, self._cluster.groups
+            latest = self._cluster.pictures.picture
+            poller = self._cluster.groups
             if (
                 latest.snapshot.topics is not state.snapshot.topics
                 or latest.snapshot.brokers != state.snapshot.brokers
@@ -126,7 +131,8 @@ class MetricsExporter:
     async def _render_pages(self) -> None:
         """Render a page on a worker thread after each change, pausing in proportion to the time that it takes."""
         while True:
-            state, offsets = self._cluster.pictures.picture, self._offsets.responses
+            state = self._cluster.pictures.picture
+            offsets = self._offsets.responses
             self._aggregate_if_large("topics", state.snapshot.topics.partition_count)
             self._aggregate_if_large("groups", _count_group_partitions(state.groups))
             read_after = time.time() - 2 * self._interval_s * self._cluster.groups.pace - STALE_GRACE_S
@@ -154,7 +160,9 @@ class MetricsExporter:
         page = _build_page(state, merge_ranges(responses), read_after, self._aggregated)
         packed = compress_page(page, self._name, is_alone=self._is_alone)
         with self._lock:
-            self.page, self._topics, self._groups = packed, state.snapshot.topics, state.groups.by_name
+            self.page = packed
+            self._topics = state.snapshot.topics
+            self._groups = state.groups.by_name
         return time.thread_time() - started_at
 
     def current_page(self) -> CompressedPage:
@@ -164,7 +172,8 @@ class MetricsExporter:
         """
         with self._lock:
             state = self._cluster.pictures.picture
-            topics, groups = state.snapshot.topics, state.groups.by_name
+            topics = state.snapshot.topics
+            groups = state.groups.by_name
             deleted_topics = (
                 set()
                 if topics is self._topics
@@ -173,14 +182,16 @@ class MetricsExporter:
             deleted_groups = set() if groups is self._groups else self._groups.keys() - groups.keys()
             if deleted_topics or deleted_groups:
                 self.page = remove_samples(self.page, deleted_topics, deleted_groups)
-            self._topics, self._groups = topics, groups
+            self._topics = topics
+            self._groups = groups
             return self.page
 
 
 def _build_page(
     state: ClusterState, ranges: LeaderRanges, read_after: float, aggregated: set[str]
 ) -> MetricsPage:
-    writer, snapshot = PageWriter(each_partition="topics" not in aggregated), state.snapshot
+    writer = PageWriter(each_partition="topics" not in aggregated)
+    snapshot = state.snapshot
     writer.add(SUMS_ONLY, "", int(bool(aggregated)))
     for what in "topics", "groups":
         writer.add(_AGGREGATED, f'what="{what}"', int(what in aggregated))

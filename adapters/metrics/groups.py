@@ -97,10 +97,12 @@ class _GroupMetricsWriter:
 
     def write(self, topics: TopicMap) -> None:
         """Write the group's metrics for each topic, and its totals if its data is complete."""
-        detail, exported = self._detail, list[GroupPartition]()
+        detail = self._detail
+        exported = list[GroupPartition]()
         assigned = _assigned_topics(detail)
         for name, topic_parts in groupby(detail.parts or (), attrgetter("topic")):
-            topic, parts = topics.get(name), list(topic_parts)
+            topic = topics.get(name)
+            parts = list(topic_parts)
             if topic is None or topic.is_deleting or parts[0].is_hidden:
                 continue
             self._writer.subject = SampleSubject(name, detail.name)
@@ -113,7 +115,8 @@ class _GroupMetricsWriter:
         if detail.uncommitted:
             self._writer.add(_UNCOMMITTED, format_labels(group=detail.name), len(detail.uncommitted))
         if not detail.is_partial:
-            group, lags = format_labels(group=detail.name), list(map(self._lag, exported))
+            group = format_labels(group=detail.name)
+            lags = list(map(self._lag, exported))
             self._writer.add_folded(SUM_LAG, group, lags)
             self._writer.add_folded(MAX_LAG, group, lags)
             self._writer.add_folded(MAX_LAG_SECONDS, group, list(map(_lag_seconds, exported)))
@@ -122,8 +125,10 @@ class _GroupMetricsWriter:
         self, topic: str, parts: Sequence[GroupPartition], committed: Sequence[GroupPartition]
     ) -> None:
         """Write the group's offsets and lag for one topic, under kafka_exporter's metric names."""
-        writer, base_labels = self._writer, format_labels(consumergroup=self._detail.name, topic=topic)
-        offsets, lags = [part.committed for part in committed], list(map(self._lag, committed))
+        writer = self._writer
+        base_labels = format_labels(consumergroup=self._detail.name, topic=topic)
+        offsets = [part.committed for part in committed]
+        lags = list(map(self._lag, committed))
         writer.add_folded(OFFSET_SUM, base_labels, offsets)
         writer.add_folded(LAG_SUM, base_labels, lags)
         partition_labels = [f'partition="{part.index}"' for part in committed]
@@ -139,7 +144,8 @@ class _GroupMetricsWriter:
         """Write the group's offsets, lag and retention margins for one topic, under kafka-lag-exporter's metric
         names.
         """
-        writer, base_labels = self._writer, format_labels(group=self._detail.name, topic=topic)
+        writer = self._writer
+        base_labels = format_labels(group=self._detail.name, topic=topic)
         lags = list(map(self._lag, parts))
         partition_labels = [f'partition="{part.index}"' for part in parts] if writer.each_partition else []
         member_labels = [

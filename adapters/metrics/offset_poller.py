@@ -66,7 +66,8 @@ class OffsetRangePoller:
         in_flight: dict[int, asyncio.Task[None]] = {}
         async with asyncio.TaskGroup() as tasks:
             while True:
-                started_at, topics = time.monotonic(), self._topics()
+                started_at = time.monotonic()
+                topics = self._topics()
                 leaders = await run_steps(_group_by_leader(topics))
                 self._responses = {
                     leader: response for leader, response in self._responses.items() if leader in leaders

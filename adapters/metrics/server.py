@@ -117,7 +117,8 @@ class _MetricsHandler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         """Serve the metrics of all clusters or one cluster. For any other path, list the available paths."""
-        path, pages = self.path.partition("?")[0].rstrip("/"), self.server.pages
+        path = self.path.partition("?")[0].rstrip("/")
+        pages = self.server.pages
         name = unquote(path.removeprefix(f"{PATH}/"))
         if path == PATH:
             self._send(HTTPStatus.OK, response_pieces([page() for page in pages.values()]))
@@ -141,7 +142,8 @@ class _MetricsHandler(BaseHTTPRequestHandler):
         if "gzip" in self.headers.get("Accept-Encoding", "").replace(",", " ").split():
             self.send_header("Content-Encoding", "gzip")
             body = join_as_gzip(pieces)
-            parts, size = [body], len(body)
+            parts = [body]
+            size = len(body)
         self.send_header("Content-Length", str(size))
         self.end_headers()
         for part in () if self.command == "HEAD" else parts:

@@ -100,7 +100,8 @@ class PageWriter:
         if not self.each_partition:
             self.add_folded(family, labelled, values)
             return
-        prefix, samples = f"\n{family.name}{{{labelled},", zip(partitions, values, strict=True)
+        prefix = f"\n{family.name}{{{labelled},"
+        samples = zip(partitions, values, strict=True)
         self._append_lines(
             family,
             "".join(
@@ -138,14 +139,16 @@ def _compress_blocks(
         size += len(sample)
         if size >= _BLOCK_BYTES or end == len(samples):
             subjects, texts = zip(*samples[first:end], strict=True)
-            lines, counts = b"".join(texts), tuple(text.count(b"\n") for text in texts)
+            lines = b"".join(texts)
+            counts = tuple(text.count(b"\n") for text in texts)
             if family.names_cluster:
                 lines = _add_cluster_label(lines, family, cluster)
             alone = among_others = compress_piece(lines)
             if not (family.names_cluster or is_alone):
                 among_others = compress_piece(_add_cluster_label(lines, family, cluster))
             yield _SampleBlock(alone, among_others, subjects, counts)
-            size, first = 0, end
+            size = 0
+            first = end
 
 
 def remove_samples(page: CompressedPage, topics: Set[str], groups: Set[str]) -> CompressedPage:
@@ -169,7 +172,8 @@ def _filter_block(block: _SampleBlock, topics: Set[str], groups: Set[str]) -> _S
             b"\n".join(compress(lines, chain([True], *map(repeat, keep_flags, block.counts))))
         )
 
-    subjects, counts = tuple(compress(block.subjects, keep_flags)), tuple(compress(block.counts, keep_flags))
+    subjects = tuple(compress(block.subjects, keep_flags))
+    counts = tuple(compress(block.counts, keep_flags))
     return _SampleBlock(cut(block.alone), cut(block.among_others), subjects, counts)
 
 
@@ -190,7 +194,8 @@ def _heading(family: MetricFamily) -> CompressedPiece:
 
 def _add_cluster_label(lines: bytes, family: MetricFamily, cluster: str) -> bytes:
     """Add the `cluster_name` label to each sample line. This relies on label values containing no line breaks."""
-    prefix, label = f"\n{family.name}".encode(), format_labels(cluster_name=cluster).encode(errors="replace")
+    prefix = f"\n{family.name}".encode()
+    label = format_labels(cluster_name=cluster).encode(errors="replace")
     if lines.startswith(prefix + b" "):
         return prefix + b"{" + label + b"}" + lines[len(prefix) :]
     return lines.replace(prefix + b"{", prefix + b"{" + label + b",")

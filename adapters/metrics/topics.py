@@ -75,7 +75,8 @@ def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRa
         if topic.is_deleting:
             continue
         writer.subject = SampleSubject(topic.name)
-        topic_labels, count = format_labels(topic=topic.name), topic.partition_count
+        topic_labels = format_labels(topic=topic.name)
+        count = topic.partition_count
         partition_labels += (format_labels(partition=index) for index in range(len(partition_labels), count))
         writer.add(PARTITIONS, topic_labels, count)
         writer.add(TOPIC_SIZE, topic_labels, snapshot.sizes.by_topic.get(topic.name))

@@ -32,7 +32,9 @@ async def read_checkpointed(
     client: KafkaClient, aliases: Iterable[str], known: CheckpointedGroups, topics: TopicMap | None = None
 ) -> CheckpointedGroups:
     """Add a sample of each flow's checkpoints to `known`. Without `topics`, the default topic names are assumed."""
-    read_at, logs, is_complete = time.time(), {}, True
+    read_at = time.time()
+    logs = {}
+    is_complete = True
     listed = [one for one in (flow_topics(topics) if topics else ()) if one.log is MirrorLog.CHECKPOINTS]
     for alias in sorted(set(aliases)):
         for topic in [one for one in listed if one.alias == alias] or [
@@ -59,7 +61,8 @@ def _by_group(
         offsets.update({name: dict.fromkeys(before.offsets, inf) for name, before in known.items()})
     found = {}
     for topic, entry in sorted(entries, key=lambda pair: pair[1].timestamp_ms):
-        checkpoint, name = entry.value, entry.value.group
+        checkpoint = entry.value
+        name = entry.value.group
         key = checkpoint.topic, checkpoint.partition
         # After a rewind on the source, MirrorMaker lowers the checkpoint, but leaves the group where it was.
         highest = known[name].offsets.get(key, 0) if name in known else 0

@@ -121,7 +121,8 @@ class EvidenceReader:
         for alias, flow in found.incoming.items():
             # ACLs can hide a status topic, and the one that dedicated mode left behind is out of date.
             if flow.runs_on_connect or alias not in visible:
-                flow.failures, flow.are_tasks_unreadable = (), True
+                flow.failures = ()
+                flow.are_tasks_unreadable = True
         if found.on_connect:
             named = (
                 topic
@@ -177,7 +178,8 @@ class EvidenceReader:
             flow.last_stored = max(flow.last_stored, (timestamp_ms, not is_dedicated))
             if not is_dedicated:
                 found.on_connect.add(position.cluster)
-            known, key = flow.positions, (position.topic, position.partition)
+            known = flow.positions
+            key = (position.topic, position.partition)
             # The flow may have moved to Connect.
             if key not in known or known[key].timestamp_ms < timestamp_ms:
                 known[key] = CopiedOffset(position.offset, timestamp_ms)

@@ -62,7 +62,9 @@ class SyncHistory(LatestRecords):
         self._shifts: dict[bytes | None, int] = {}
 
     def add(self, records: Sequence[RawRecord]) -> None:
-        latest, shifts, unpack = self._records, self._shifts, _SYNC_VALUE.unpack
+        latest = self._records
+        shifts = self._shifts
+        unpack = _SYNC_VALUE.unpack
         for record in records:
             try:
                 upstream, downstream = unpack(record.value or b"")
@@ -108,7 +110,9 @@ class LogFollower(Generic[S]):
             ranges[index] = readable.offsets
         is_shorter = any(offsets.stop < self._offsets.get(index, 0) for index, offsets in ranges.items())
         if topic.id != self._topic_id or is_shorter:
-            self._summary, self._topic_id, self._offsets = self._new_summary(), topic.id, {}
+            self._summary = self._new_summary()
+            self._topic_id = topic.id
+            self._offsets = {}
         await gather_all(self._read(reader, index, offsets) for index, offsets in ranges.items())
         return self._summary
 

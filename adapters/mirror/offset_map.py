@@ -78,7 +78,9 @@ class OffsetMap:
 
     def count_before(self, upstream: int, copies: range) -> int:
         """Return how many of the records at these offsets of the copy come from before a source offset."""
-        starts, count, start = self._downstream, 0, copies.start
+        starts = self._downstream
+        count = 0
+        start = copies.start
         for index in range(max(0, bisect_right(starts, start) - 1), len(starts)):
             stop = min(copies.stop, starts[index + 1]) if index + 1 < len(starts) else copies.stop
             count += max(0, min(stop, upstream - self._shifts[index]) - start)

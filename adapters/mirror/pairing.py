@@ -130,7 +130,8 @@ def _share_of_positions(flow: PairedFlow, candidates: Sequence[PairedFlow]) -> f
     In a two-way setup, the sync topic of either cluster can belong to either direction, and the records of both match
     wherever a copy has the offsets of its source. Only the positions name their direction.
     """
-    positions, closest = flow.incoming.positions, 0
+    positions = flow.incoming.positions
+    closest = 0
     for key in positions.keys() & flow.syncs.keys():
         offset = positions[key].offset
         distances = (abs(one.syncs[key].last.upstream - offset) for one in candidates if key in one.syncs)
@@ -156,7 +157,9 @@ async def _vote(source: Side, target: Side, flow: PairedFlow) -> _Votes:
             target.configs(sorted({copy.topic for copy in copies})),
         ),
     )
-    same, different, restamped = 0, 0, restamped_topics(configs)
+    same = 0
+    different = 0
+    restamped = restamped_topics(configs)
     for original, copy in zip(originals, copies, strict=True):
         if copy.topic not in restamped and (is_same := samples.is_same(original, copy)) is not None:
             same += is_same

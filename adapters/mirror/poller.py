@@ -46,7 +46,9 @@ class FlowPoller:
         has_masks: Callable[[], bool] = lambda: False,
     ) -> None:
         self._has_masks = has_masks
-        self._client, self._snapshot, self._groups = client, snapshot, groups
+        self._client = client
+        self._snapshot = snapshot
+        self._groups = groups
         self._view = NO_FLOWS
         self._topics: TopicMap | None = None
         self._internal: Collection[MirrorTopic] = ()
@@ -63,17 +65,20 @@ class FlowPoller:
             snapshot = self._snapshot()
             if snapshot.is_loaded:
                 with automatic(Activity(Priority.POLLED_RECORDS)):
-                    before, self._view = self._view, await self._poll(snapshot.topics)
+                    before = self._view
+                    self._view = await self._poll(snapshot.topics)
                 if self._view is not before:
                     publish(self._view)
             await asyncio.sleep(PERIOD_S if snapshot.is_loaded else _START_DELAY_S)
 
     async def _poll(self, topics: TopicMap) -> IncomingFlows:
         if topics is not self._topics:
-            self._topics, self._internal = topics, flow_topics(topics)
+            self._internal = flow_topics(topics)
+            self._topics = topics
         if not self._internal:
             return NO_FLOWS
-        beating, statuses = self._topics_of(MirrorLog.HEARTBEATS), self._topics_of(MirrorLog.STATUS)
+        beating = self._topics_of(MirrorLog.HEARTBEATS)
+        statuses = self._topics_of(MirrorLog.STATUS)
         self._heartbeats = dict(zip(beating, await gather_all(map(self._read, beating)), strict=True))
         flows = (
             newest_heartbeat(self._heartbeats[one] for one in beating if one.alias == alias)
@@ -97,7 +102,8 @@ class FlowPoller:
 
     async def _read_failures(self, internal: MirrorTopic, topics: TopicMap) -> tuple[FailedTask, ...] | None:
         """Return the flow's failed tasks, or None if they are unknown."""
-        alias, topic = internal.alias, topics.get(internal.name)
+        alias = internal.alias
+        topic = topics.get(internal.name)
         if topic is None:
             return None
         try:
@@ -111,7 +117,8 @@ class FlowPoller:
         return masked_failures(failures) if self._has_masks() else failures
 
     async def _read_checkpoints(self) -> CheckpointedGroups:
-        known, details = self._view.checkpointed, self._groups().details
+        known = self._view.checkpointed
+        details = self._groups().details
         idle = {name: detail for name, detail in details.items() if lacks_consumers(detail)}
         unexplained = {name for name, detail in idle.items() if as_standby(detail, known) is detail}
         age_s = time.monotonic() - self._examined_at
@@ -122,7 +129,8 @@ class FlowPoller:
             unexplained if age_s >= _SLOW_PERIOD_S else unexplained - self._examined_groups
         ):
             return known
-        self._examined_groups, self._examined_at = unexplained, time.monotonic()
+        self._examined_groups = unexplained
+        self._examined_at = time.monotonic()
         existing = {name: found for name, found in known.items() if name in details}
         aliases = [topic.alias for topic in self._topics_of(MirrorLog.CHECKPOINTS)]
         return {

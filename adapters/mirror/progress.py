@@ -106,7 +106,8 @@ class PartitionState(NamedTuple):
     @property
     def uncopied(self) -> range | None:
         """The source offsets that remain to be copied, including any transaction markers."""
-        source, next_offset = self.source, self.next_offset
+        source = self.source
+        next_offset = self.next_offset
         if source is None or (next_offset is None and source.first < source.end):
             return None
         if self.is_unsampled or self.is_contradicted:
@@ -135,7 +136,8 @@ def count_lost(partitions: Collection[PartitionState], *, may_be_compacted: bool
     Compaction and transactions also leave gaps in the syncs. Past gaps therefore count only in a topic that shows no
     sign of either: no gap of a single offset, which is a marker, and none among the records that the source still has.
     """
-    skipped, has_holes = 0, may_be_compacted
+    skipped = 0
+    has_holes = may_be_compacted
     for state in partitions:
         for gap in state.gaps():
             if (

@@ -31,7 +31,8 @@ class ResumePoint(NamedTuple):
 
     def shortfall(self, samples: Samples) -> int | None:
         """Return how many unconsumed offsets lie before `resumed`, or None if that is in doubt."""
-        unconsumed, resumed = samples.originals.get(self.unconsumed), samples.copies.get(self.resumed)
+        unconsumed = samples.originals.get(self.unconsumed)
+        resumed = samples.copies.get(self.resumed)
         is_synced = None if self.sync is None else samples.is_same(*self.sync)
         if unconsumed is None or resumed is None or is_synced is False:
             return None

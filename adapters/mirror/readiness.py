@@ -109,7 +109,8 @@ class FailoverForecast:
         duplicates = _total([outcome.duplicates for _, outcome in outcomes])
         missed = _total([outcome.missed for _, outcome in outcomes])
         if not self._progress.has_source:  # Only the source can show that no record is uncopied.
-            worst, missed = Readiness.SYNCED if worst is Readiness.READY else worst, missed or None
+            worst = Readiness.SYNCED if worst is Readiness.READY else worst
+            missed = missed or None
         return StandbyGroup(name, worst, duplicates, missed, tuple(topics))
 
     def _judge_uncommitted(self, committed: Collection[TopicPartition]) -> Iterator[tuple[str, _Outcome]]:
@@ -121,7 +122,8 @@ class FailoverForecast:
 
     def _judge_unmirrored(self, key: TopicPartition, standby: GroupOffsets) -> _Outcome:
         """Judge a topic that the flow does not copy. If it came from the target, the group moves to the original."""
-        topic, alias = key[0], self._flow.target_alias
+        topic = key[0]
+        alias = self._flow.target_alias
         original = (
             topic
             if alias is None
@@ -137,7 +139,8 @@ class FailoverForecast:
     ) -> _Outcome:
         if key[0] not in self._flow.copies:
             return self._judge_unmirrored(key, standby)
-        state, checkpoint = self._progress.partitions.get(key), self._checkpoints.get(group, {}).get(key)
+        state = self._progress.partitions.get(key)
+        checkpoint = self._checkpoints.get(group, {}).get(key)
         may_have_hidden_copy = (state is None or state.copy is None) and key[0] not in self._without_copy
         if committed is None or may_have_hidden_copy:
             return _Outcome(Readiness.UNKNOWN)
@@ -166,7 +169,8 @@ class FailoverForecast:
     def _judge_counts(
         self, group: str, key: TopicPartition, committed: int, duplicates: int, skipped: int
     ) -> _Outcome:
-        uncopied, shortfall = self._count_uncopied(key, committed), self._shortfalls.get((group, key), 0)
+        uncopied = self._count_uncopied(key, committed)
+        shortfall = self._shortfalls.get((group, key), 0)
         if missing := max(skipped, shortfall or 0):
             readiness = Readiness.AHEAD if skipped else Readiness.INCOMPLETE
             return _Outcome(readiness, duplicates, None if uncopied is None else missing + uncopied)
@@ -205,13 +209,15 @@ def _count_missing(state: PartitionState, committed: int, resumes_at: int | None
 
 def _needs_no_offset(state: PartitionState, committed: int) -> bool:
     """Return whether the copy is empty, and the group has consumed nothing that will still be copied."""
-    source, copy = state.source, state.copy
+    source = state.source
+    copy = state.copy
     return source is not None and copy is not None and copy.end == 0 and committed <= source.first
 
 
 def _is_out_of_range(state: PartitionState, committed: int, resumes_at: int) -> bool:
     """Return whether the target would reset the group's offset, unless the copy is empty and nothing is at stake."""
-    copy, next_offset = state.copy, state.next_offset
+    copy = state.copy
+    next_offset = state.next_offset
     if copy is None or copy.first <= resumes_at <= copy.end:
         return False
     unconsumed_from = max(committed, state.source.first if state.source else 0)
@@ -227,7 +233,8 @@ def count_overlap(
 
     `committed` is the group's offset on the source, and `resumes_at` its offset on the target.
     """
-    copy, next_offset = state.copy, state.next_offset
+    copy = state.copy
+    next_offset = state.next_offset
     if copy is None or state.is_recreated:
         return None
     resumes_at = min(max(resumes_at, copy.first), copy.end)

@@ -27,7 +27,8 @@ class Samples(NamedTuple):
 
     def is_same(self, original: PartitionOffset, copy: PartitionOffset) -> bool | None:
         """Return whether both offsets have the same record, or None if either is gone or cannot be compared."""
-        left, right = self.originals.get(original), self.copies.get(copy)
+        left = self.originals.get(original)
+        right = self.copies.get(copy)
         if left is None or right is None or (left.offset, right.offset) != (original.offset, copy.offset):
             return None
         return None if None in (left.written_ms, right.written_ms) else left.written_ms == right.written_ms

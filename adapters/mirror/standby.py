@@ -110,5 +110,6 @@ class StandbyMarker:
                 if (detail := view.details.get(name)) is not None
             }
             self._result = replace(view, details={**view.details, **marked})
-            self._view, self._checkpointed = view, checkpointed
+            self._view = view
+            self._checkpointed = checkpointed
         return self._result

@@ -63,7 +63,9 @@ async def read_progress(
         differences[difference.topic].append(difference)
     states = {name: _partition_states(source, target, flow, name, originals, copies) for name in flow.copies}
     partitions = {(name, index): state for name in states for index, state in enumerate(states[name])}
-    sampler, backlogs, refilled = None, {}, set[str]()
+    sampler = None
+    backlogs = {}
+    refilled = set[str]()
     if source is not None:
         sampler = Sampler(source, target, restamped_topics(comparison.target_configs), unchecked)
         partitions |= await _find_unconfirmed(sampler, flow, partitions)
@@ -115,7 +117,8 @@ def _partition_states(
     topic = (source and source.topics.get(name)) or copy
     states = []
     for index in range(0 if topic is None else topic.partition_count):
-        key, is_absent = (name, index), copy is not None and index >= copy.partition_count
+        key = (name, index)
+        is_absent = copy is not None and index >= copy.partition_count
         log = _NO_RECORDS if is_absent else copies.get((flow.copies[name], index))
         states.append(
             PartitionState(flow.incoming.positions.get(key), flow.syncs.get(key), originals.get(key), log)
@@ -127,14 +130,16 @@ async def _find_unconfirmed(
     sampler: Sampler, flow: PairedFlow, partitions: Mapping[TopicPartition, PartitionState]
 ) -> dict[TopicPartition, PartitionState]:
     """Compare the records at the last sync of each partition. Return those that differ or could not be fetched."""
-    originals, copies = [], []
+    originals = []
+    copies = []
     for (topic, index), state in partitions.items():
         if state.synced and (source := state.source) and (copy := state.copy):
             last = state.synced.last
             if source.first <= last.upstream < source.end and copy.first <= last.downstream < copy.end:
                 originals.append(PartitionOffset(topic, index, last.upstream))
                 copies.append(PartitionOffset(flow.copies[topic], index, last.downstream))
-    samples, found = await sampler.read(originals, copies), {}
+    samples = await sampler.read(originals, copies)
+    found = {}
     for left, right in zip(originals, copies, strict=True):
         if left not in samples.originals or right not in samples.copies:
             found[left[:2]] = partitions[left[:2]]._replace(is_unsampled=True)
@@ -154,7 +159,8 @@ async def _read_backlogs(
         records = await read_first_records(source.client, source.topics, starts.values())
     except AdapterError as error:
         unchecked.add("the age of uncopied records", source.name, error)
-    now, backlogs = time.time(), {}
+    now = time.time()
+    backlogs = {}
     for key, offsets in uncopied.items():
         first = records.get(starts[key]) if offsets else None
         remaining = offsets if first is None else range(first.offset, offsets.stop)

@@ -35,7 +35,9 @@ class Comparator:
         self, compare: Callable[[Any, Any], bool], literal: object, text: str, zone: tzinfo | None
     ) -> None:
         """Prepare a comparison with `literal`, which was typed as `text`. `zone` applies if a time names none."""
-        self._compare, self._literal, self.text = compare, literal, text
+        self._compare = compare
+        self._literal = literal
+        self.text = text
         self._is_equality = compare is operator.eq
         self._is_text = isinstance(literal, str)
         self._decimal = self._read_number(text)

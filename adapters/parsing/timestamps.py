@@ -197,7 +197,8 @@ def _parse_date(text: str, today: date) -> date:
     try:
         if text[0].isdigit():
             return date.fromisoformat(text.upper())
-        month, day = MONTHS.index(text[:3]) + 1, int(text[4:])
+        month = MONTHS.index(text[:3]) + 1
+        day = int(text[4:])
         return date(today.year - ((month, day) > (today.month, today.day)), month, day)
     except ValueError:
         raise ValueError("no such date; expected a date such as 2026-11-23") from None

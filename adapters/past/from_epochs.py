@@ -126,7 +126,8 @@ def _choose_samples(
         # Two partitions per broker at most, so that one idle topic does not take all samples.
         for index in range(min(count_partitions(topic.table), count_partitions(now.table), 2 * len(up))):
             scanned += 1
-            partition, leader = partition_at(topic.table, index), partition_at(now.table, index).leader
+            partition = partition_at(topic.table, index)
+            leader = partition_at(now.table, index).leader
             if leader in up and partition.replicas and chosen[partition.replicas[0]] < _SAMPLES_PER_BROKER:
                 preferred = partition.replicas[0]
                 chosen[preferred] += 1

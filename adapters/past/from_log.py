@@ -34,7 +34,8 @@ async def read_log(cluster: LiveCluster[Any], query: PastQuery) -> Past:
 
 async def read_before(follower: LogFollower, query: PastQuery) -> Past:
     """Return the past that ends where the follower's changes begin. Raises AdapterError."""
-    start, image = follower.first_load, follower.image
+    start = follower.first_load
+    image = follower.image
     if start is None or image is None:
         raise SourceUnavailableError("it is being loaded again")
     state = image.state

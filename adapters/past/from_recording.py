@@ -26,7 +26,8 @@ def read_recording(directory: Path, cluster_id: str | None, query: PastQuery) ->
         raise SourceUnavailableError("its recorder has stopped")
     if tape.begins_at >= query.until:
         raise SourceUnavailableError("it begins later")
-    player, span_s = Player(tape), _FIRST_SPAN_S
+    player = Player(tape)
+    span_s = _FIRST_SPAN_S
     past: Past | None = None
     while True:
         since = max(query.since, query.until - span_s)
@@ -51,7 +52,8 @@ def _play(
 ) -> Past | None:
     """Return the events from `since`, or None if the thread's CPU time passes `deadline`."""
     groups: list[EventGroup] = []
-    reducer, begins_at = None, None
+    reducer = None
+    begins_at = None
     for at in player.skim(since, query.until):
         query.give_way()
         if time.thread_time() > deadline:

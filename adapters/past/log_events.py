@@ -112,7 +112,8 @@ class LogEvents:
                 self._partitions.add(change)
 
     def _add_election(self, leader: int, stamp: Stamp, epoch: int) -> None:
-        before, self._controller = self._controller, leader
+        before = self._controller
+        self._controller = leader
         entry = TimelineEntry(
             EventKind.CONTROLLER_MOVED,
             stamp,

@@ -115,7 +115,8 @@ class PartitionEvents:
 
     def take_abandoned(self) -> dict[str, int]:
         """Return the number of reassignments that each deletion has ended since the last call."""
-        abandoned, self._abandoned = self._abandoned, {}
+        abandoned = self._abandoned
+        self._abandoned = {}
         return abandoned
 
     def shares(self) -> dict[int, BrokerShare]:
@@ -177,7 +178,8 @@ class PartitionEvents:
             self._builder(MOVING).add(EventKind.REASSIGNMENT_FINISHED, topic.name, index, before, replicas, 0)
 
     def _change(self, topic: _Topic, index: int, leader: int, isr: int, *, is_unclean: bool = False) -> None:
-        replicas, old_leader = topic.replicas[index], topic.leaders[index]
+        replicas = topic.replicas[index]
+        old_leader = topic.leaders[index]
         if leader != records.LEADER_UNCHANGED:
             topic.leaders[index] = leader
             if self._repeats_leaders and old_leader == NOT_LOADED and min(leader, isr) >= 0:
@@ -199,7 +201,8 @@ class PartitionEvents:
 
 def _out_of_sync(replicas: int, isr: int) -> tuple[int, ...]:
     """Return the replicas outside the ISR, or none if the ISR belongs to another assignment."""
-    assigned, in_sync = set(lookup_replicas(replicas)), set(lookup_replicas(isr))
+    assigned = set(lookup_replicas(replicas))
+    in_sync = set(lookup_replicas(isr))
     return tuple(sorted(assigned - in_sync)) if in_sync <= assigned else ()
 
 

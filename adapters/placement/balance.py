@@ -136,7 +136,8 @@ def _improve(
     placement: Placement, goal: BalanceGoal, mean: float, tick: Tick
 ) -> tuple[Placement | None, Placement]:
     """Return a better placement, or None if none is worth its moves, and the most even one that was found."""
-    below, fullest = goal.below, fullest_share(placement)
+    below = goal.below
+    fullest = fullest_share(placement)
     if below is not None and fullest <= below:
         return None, placement
     best = levelled(placement, tick)
@@ -163,7 +164,8 @@ def _even_rest(start: Placement, levels: Mapping[int, int], limit: float, tick: 
     placement = start.copy()
 
     def allowance(source: int, target: int) -> float:
-        surplus, deficit = placement.load[source] - levels[source], levels[target] - placement.load[target]
+        surplus = placement.load[source] - levels[source]
+        deficit = levels[target] - placement.load[target]
         if surplus <= AIM * levels[source] and deficit <= AIM * levels[target]:
             return 0
         return min(surplus, deficit, levelling(placement, source, target))
@@ -247,7 +249,8 @@ def _relieve_rest(start: Placement, caps: Caps, tick: Tick) -> Placement | None:
         return min(placement.load[source] - caps[source], caps[target] - placement.load[target])
 
     def covering_excess(source: int, target: int) -> float:
-        excess, held = placement.load[source] - caps[source], placement.movable[source]
+        excess = placement.load[source] - caps[source]
+        held = placement.movable[source]
         position = bisect_left(held, (excess, 0))
         if excess <= 0 or position == len(held):
             return 0
@@ -260,7 +263,8 @@ def _relieve_rest(start: Placement, caps: Caps, tick: Tick) -> Placement | None:
 
 def _ticker(progress: Callable[[float], None], partitions: int) -> Tick:
     """Return a tick that reports progress. The total work is unknown, so the fraction only approaches 1."""
-    ticks, usual = 0, _TICKS_PER_REPORT + partitions // 10
+    ticks = 0
+    usual = _TICKS_PER_REPORT + partitions // 10
 
     def tick() -> None:
         nonlocal ticks

@@ -31,7 +31,8 @@ class Racks(dict[Replicas, tuple[Hashable, ...]]):
 
     def is_no_worse(self, replicas: Replicas, than: Replicas) -> bool:
         """Return whether the replicas span at least as many racks, with no more of them in any single rack."""
-        new, old = self[replicas], self[than]
+        new = self[replicas]
+        old = self[than]
         spanned = len(set(new))
         if spanned == len(new):
             return True

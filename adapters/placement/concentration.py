@@ -25,7 +25,8 @@ def _most_concentrated(
     placement: Placement, topics: Sequence[str], replicas: Sequence[Replicas], weights: Mapping[int, float]
 ) -> TopicShare | None:
     """Find the most replicas above a fair share. Of equal topics, the one with the most partitions counts."""
-    found, most = None, -1
+    found = None
+    most = -1
     for topic in topics:
         indexes = placement.spread.partitions[topic]
         if len(indexes) - 1 <= most:
@@ -36,7 +37,8 @@ def _most_concentrated(
             if count - 1 > most and broker in weights:
                 fair = round_up(total * weights[broker])
                 if count - fair > most:
-                    found, most = TopicShare(topic, broker, count, total, fair), count - fair
+                    found = TopicShare(topic, broker, count, total, fair)
+                    most = count - fair
     return found
 
 
@@ -72,7 +74,8 @@ def removal_notes(placement: Placement) -> Iterator[str]:
             continue
         before = Counter(chain.from_iterable(placement.origin[index] for index in indexes))
         after = Counter(chain.from_iterable(placement.replicas[index] for index in indexes))
-        old_total, total = before.total(), after.total()
+        old_total = before.total()
+        total = after.total()
         for broker, count in after.items():
             excess = count - round_up(MAX_SHARE * spread.fair_share(topic, broker))
             if broker in spread.weights and excess > 0 and count * old_total > before[broker] * total:

@@ -36,10 +36,12 @@ def volumes(directories: Sequence[LogDirUsage], separate: Collection[str] = ()) 
     for directory in directories:
         if directory.error is not None:
             continue
-        total, usable = directory.total_bytes, directory.usable_bytes
+        total = directory.total_bytes
+        usable = directory.usable_bytes
         if not total or usable is None:
             return None
-        used, paths = total - usable, () if directory.is_cordoned else (directory.path,)
+        used = total - usable
+        paths = () if directory.is_cordoned else (directory.path,)
         for index, volume in enumerate(() if directory.path in separate else found):
             is_alike = (
                 volume.total_bytes == total and abs(volume.used_bytes - used) <= SAME_VOLUME_DRIFT * total
@@ -133,7 +135,8 @@ class DiskRoom:
     def copy(self) -> DiskRoom:
         """Return a copy whose reservations are independent."""
         other = copy.copy(self)
-        other.rooms, other.taken = list(self.rooms), list(self.taken)
+        other.rooms = list(self.rooms)
+        other.taken = list(self.taken)
         return other
 
     def _volume_of(self, path: str) -> int | None:

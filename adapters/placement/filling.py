@@ -87,8 +87,11 @@ class _TopicFill:
 
     def _next_step(self, target: int, at_most: float) -> Step | None:
         """Choose a replica from the broker that has the most of the topic, preferring those with bytes to spare."""
-        placement, levels, load = self._placement, self._levels, self._placement.load
-        rack, surplus = placement.racks.of(target), placement.spread.surplus
+        placement = self._placement
+        levels = self._levels
+        load = self._placement.load
+        rack = placement.racks.of(target)
+        surplus = placement.spread.surplus
         if rack not in self._untried:
             self._untried[rack] = {source: list(held) for source, held in self._held.items()}
         untried = self._untried[rack]
@@ -98,7 +101,8 @@ class _TopicFill:
             return lack >= 0, -round(surplus(self._topic, source)), lack
 
         for source in sorted(untried, key=rank):
-            held, excess = untried[source], load[source] - levels[source]
+            held = untried[source]
+            excess = load[source] - levels[source]
             # A broker that large topics have brought to its level still gives its part of the small ones.
             spare = max(excess + min(excess, AIM * levels[source]), (excess + AIM * levels[source]) * _SMALL)
             while held and not (

@@ -16,7 +16,8 @@ Tick = Callable[[], None]
 
 def pour(placement: Placement, allowance: Allowance, tick: Tick) -> int:
     """Move replicas until the allowance permits no more, and return the number of moves."""
-    candidates, by_share = _Candidates(placement), placement.share.__getitem__
+    candidates = _Candidates(placement)
+    by_share = placement.share.__getitem__
     sources = list(placement.load)
     targets = dict.fromkeys(sources, tuple(broker for broker in sources if broker in placement.rooms))
     count = 0
@@ -63,7 +64,8 @@ class _Candidates:
             return None
         held = self._open_to_rack(source, placement.racks.of(target))
         position = bisect_right(held, (at_most, inf), hi=self._positions.get((source, target), len(held)))
-        spread, full = placement.spread, self._full_topics[target]
+        spread = placement.spread
+        full = self._full_topics[target]
         while position:
             position -= 1
             partition = held[position][1]
@@ -81,8 +83,10 @@ class _Candidates:
         """Return the source's replicas whose partition has fewer replicas in the rack, or all for its own rack."""
         found = self._by_rack.get((source, rack))
         if found is None:
-            racks, replicas = self._placement.racks, self._placement.replicas
-            own, held = racks.of(source), self._placement.movable[source]
+            racks = self._placement.racks
+            replicas = self._placement.replicas
+            own = racks.of(source)
+            held = self._placement.movable[source]
             found = self._by_rack[source, rack] = (
                 list(held)
                 if rack == own

@@ -43,10 +43,12 @@ def _are_separate(broker: BrokerLayout, alike: Volume, found: tuple[Volume, ...]
     """Return whether directories that look like one volume are separate disks, or None if nothing shows it."""
     if broker.directory_bytes:
         sizes = [broker.directory_bytes.get(path, 0) for path in alike.paths]
-        held, gap = sum(sizes), max(sizes) - min(sizes)
+        held = sum(sizes)
+        gap = max(sizes) - min(sizes)
     else:
         elsewhere = sum(other.used_bytes * len(other.paths) for other in found if other is not alike)
-        held, gap = max(0, (broker.stored_bytes or 0) - elsewhere), 0
+        held = max(0, (broker.stored_bytes or 0) - elsewhere)
+        gap = 0
     # Separate disks that are equally full hold about the same bytes of replicas.
     is_lopsided = gap > SAME_VOLUME_DRIFT * alike.total_bytes + (_MARGIN - 1) * held / len(alike.paths)
     if held > _MARGIN * alike.used_bytes:

@@ -25,7 +25,8 @@ class _Tally:
         self._most_before = max(self.counts.values(), default=0)
         self._mean = len(leaders) / brokers
         slack = floor(_TOLERANCE * self._mean)
-        self._low, self._high = floor(self._mean) - slack, ceil(self._mean) + slack
+        self._low = floor(self._mean) - slack
+        self._high = ceil(self._mean) + slack
 
     def transfer(self, source: int, target: int) -> None:
         self.counts[source] -= 1
@@ -48,10 +49,12 @@ class Leaders:
 
     def __init__(self, placement: Placement, changed: Mapping[int, Replicas]) -> None:
         """Choose the leaders. `changed` has the new replicas, each in the position of the one that it replaces."""
-        spread, first = placement.spread, [replicas[0] for replicas in placement.origin]
+        spread = placement.spread
+        first = [replicas[0] for replicas in placement.origin]
         brokers = len(spread.weights) or 1
         self._all = _Tally(first, brokers)
-        self.before, self.after = self._all.counts.copy(), self._all.counts
+        self.before = self._all.counts.copy()
+        self.after = self._all.counts
         self._topics = {
             topic: _Tally([first[index] for index in spread.partitions[topic]], brokers)
             for topic in {spread.topics[index] for index in changed}
@@ -81,7 +84,8 @@ class Leaders:
             yield f"The preferred leaders of {name_some(topics)} get less even."
 
     def _assign(self, partition: int, topic: _Tally, leader: int) -> bool:
-        current, self._chosen[partition] = self._chosen[partition], leader
+        current = self._chosen[partition]
+        self._chosen[partition] = leader
         if leader != current:
             topic.transfer(current, leader)
             self._all.transfer(current, leader)
@@ -92,21 +96,22 @@ class Leaders:
 
         A partition that only gains replicas keeps its leader, unless a change evens out its own topic.
         """
-        current, overall = self._chosen[partition], self._all
-        best, lowest = (
-            current,
-            (topic.price(topic.counts[current] - 1), overall.price(overall.counts[current] - 1)),
-        )
+        current = self._chosen[partition]
+        overall = self._all
+        best = current
+        lowest = (topic.price(topic.counts[current] - 1), overall.price(overall.counts[current] - 1))
         for broker in candidates:
             if broker != current:
                 price = topic.price(topic.counts.get(broker, 0)), overall.price(overall.counts[broker])
                 if price[0] < lowest[0] or (price < lowest and not is_growing):
-                    best, lowest = broker, price
+                    best = broker
+                    lowest = price
         return best != current and self._assign(partition, topic, best)
 
 
 def _candidates(placement: Placement, partition: int, after: Replicas) -> list[int]:
     """Return the brokers that may lead. A leader that keeps its replica gives way only to a new replica."""
-    entry, usable = placement.layout.partitions[partition], placement.spread.weights
+    entry = placement.layout.partitions[partition]
+    usable = placement.spread.weights
     heirs = () if after[0] == entry.replicas[0] else entry.isr
     return [b for b in after if b == after[0] or b not in entry.replicas or (b in heirs and b in usable)]

@@ -54,7 +54,8 @@ def _why_unknown(placement: Placement) -> str | None:
 
 def _why_full(placement: Placement, best: Placement, goal: BalanceGoal, broker: int, wanted: float) -> str:
     """Return the reason why a broker stays above the wanted share."""
-    allowed, held = wanted * placement.capacity[broker], placement.movable[broker]
+    allowed = wanted * placement.capacity[broker]
+    held = placement.movable[broker]
     if held and held[-1][0] > allowed:
         topic, index = placement.layout.partitions[held[-1][1]].partition
         return f"{topic}-{index} alone is larger than the broker's share, and a partition cannot be split."
@@ -72,7 +73,8 @@ def _why_blocked(
     placement: Placement, best: Placement, goal: BalanceGoal, source: int, targets: Collection[int]
 ) -> str:
     """Return the rule that keeps the source's replicas from the targets."""
-    blocked, planned = _blocked_targets(best, source, targets), _blocked_targets(placement, source, targets)
+    blocked = _blocked_targets(best, source, targets)
+    planned = _blocked_targets(placement, source, targets)
     if blocked["limit"]:
         return (
             f"more replicas would take {name_brokers(sorted(blocked['limit']))} above the limit of "

@@ -57,8 +57,11 @@ class Placement:
     def copy(self) -> Placement:
         """Return a copy that can be changed independently."""
         other = copy.copy(self)
-        other.replicas, other.arrivals = list(self.replicas), dict(self.arrivals)
-        other.load, other.share, other.largest = dict(self.load), dict(self.share), dict(self.largest)
+        other.replicas = list(self.replicas)
+        other.arrivals = dict(self.arrivals)
+        other.load = dict(self.load)
+        other.share = dict(self.share)
+        other.largest = dict(self.largest)
         other.movable = {broker: list(held) for broker, held in self.movable.items()}
         other.rooms = {broker: room.copy() for broker, room in self.rooms.items()}
         other.spread = self.spread.copy()
@@ -69,7 +72,8 @@ class Placement:
 
         Empty replicas stay, because moving them gains nothing.
         """
-        movable, sizes = self.movable, self.sizes
+        movable = self.movable
+        sizes = self.sizes
         for entry in sorted(
             (sizes[index], index) for index in (*partitions, *new_replicas_of) if sizes[index]
         ):
@@ -87,7 +91,8 @@ class Placement:
 
     def is_safe_move(self, partition: int, source: int, target: int) -> bool:
         """Return whether the target can take the source's replica without losing rack spread or lacking room."""
-        replicas, baseline = self.replicas[partition], self.baseline[partition]
+        replicas = self.replicas[partition]
+        baseline = self.baseline[partition]
         if target in replicas:
             return False
         is_return = target in baseline and target in self.origin[partition]

@@ -104,7 +104,8 @@ def plan_replication_factor(
 
     Raises ConfigError if there are too few brokers, or if a replica has nowhere to go.
     """
-    layout, chosen = identify_disks(layout), _indexes(layout, selected)
+    chosen = _indexes(layout, selected)
+    layout = identify_disks(layout)
     entries = (layout.partitions[index] for index in chosen)
     assignments = ((entry.partition, entry.replicas) for entry in entries)
     if objection := factor_objection(layout.brokers, factor, assignments):
@@ -165,7 +166,8 @@ class _Placer:
         last in-sync replica stays even if its broker is down, because no other replica has all records.
         """
         placement = self.placement
-        replicas, isr = placement.replicas[partition], placement.layout.partitions[partition].isr
+        replicas = placement.replicas[partition]
+        isr = placement.layout.partitions[partition].isr
         racks = placement.racks[replicas]
         is_sized = placement.sizes[partition] > 0
         removed = max(
@@ -188,7 +190,8 @@ class _Placer:
     def fill(self, vacancies: Sequence[_Vacancy], bystanders: Sequence[int]) -> None:
         """Place the vacancies, largest first. The `bystanders` are other partitions that may move to make room."""
         placement = self.placement
-        sizes, before = placement.sizes, dict(placement.share)
+        sizes = placement.sizes
+        before = dict(placement.share)
         ordered = sorted(vacancies, key=lambda vacancy: -sizes[vacancy.partition])
         # Otherwise, all the nearly empty replicas would go to the emptiest broker.
         negligible = PRECISION * sum(placement.load.values()) / max(1, len(before))
@@ -225,13 +228,16 @@ class _Placer:
 
     def _has_lost_spread(self, partition: int) -> bool:
         placement = self.placement
-        before, after = placement.origin[partition], placement.replicas[partition]
+        before = placement.origin[partition]
+        after = placement.replicas[partition]
         is_comparable = len(before) == len(after) and all(map(placement.racks.is_known, before))
         return is_comparable and not placement.racks.is_no_worse(after, than=before)
 
     def _place(self, vacancy: _Vacancy, *, by_size: bool) -> None:
-        placement, (partition, replaces) = self.placement, vacancy
-        size, replicas = placement.sizes[partition], placement.replicas[partition]
+        placement = self.placement
+        partition, replaces = vacancy
+        size = placement.sizes[partition]
+        replicas = placement.replicas[partition]
         used = Counter(placement.racks.of(broker) for broker in replicas if broker != replaces)
         crowding = {b: used[placement.racks.of(b)] for b in placement.rooms if b not in replicas}
         # A full disk is no reason to give up rack spread.
@@ -240,7 +246,8 @@ class _Placer:
             allowed = max(allowed, used[placement.racks.of(replaces)])
         eligible = [broker for broker, others in crowding.items() if others <= allowed]
         topic = placement.spread.topics[partition]
-        held, caps = placement.spread.counts(topic), placement.spread.caps(topic)
+        held = placement.spread.counts(topic)
+        caps = placement.spread.caps(topic)
 
         def rank(broker: int) -> tuple[int, bool, int, float, int, int]:
             is_measured = broker in placement.load

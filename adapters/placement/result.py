@@ -49,7 +49,8 @@ def _in_original_order(before: Replicas, after: Replicas) -> Replicas:
 
 
 def _usages(placement: Placement, moves: Iterable[Move], leaders: Leaders) -> Iterator[BrokerUsage]:
-    received, removed = Counter[int](), Counter[int]()
+    received = Counter[int]()
+    removed = Counter[int]()
     for move in moves:
         for broker_id in move.added:
             received[broker_id] += move.size or 0

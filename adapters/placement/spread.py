@@ -110,7 +110,8 @@ class TopicSpread:
 
     def _caps_for(self, factors: tuple[int, ...]) -> dict[int, int]:
         """Compute the caps. The brokers of a small rack get higher ones if every rack must hold a replica."""
-        total, racks = sum(factors), len(self._rack_weights) or 1
+        total = sum(factors)
+        racks = len(self._rack_weights) or 1
         per_rack = sum(factor // racks for factor in factors)
         return {
             broker: round_up(

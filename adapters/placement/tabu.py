@@ -62,7 +62,8 @@ class TabuSearch:
 
     def relieve(self, source: int, caps: Caps) -> None:
         """Make the move off a broker that leaves the fewest bytes above the caps, if any move is allowed."""
-        placement, spread = self._placement, self._placement.spread
+        placement = self._placement
+        spread = self._placement.spread
         sample = self._sample(source, placement.load[source] - caps[source])
         step = self._best_step(source, sample, caps, may_trade=True)
         if step is None:
@@ -70,7 +71,8 @@ class TabuSearch:
         is_trade = not placement.can_move(step.partition, source, step.target)
         self._take(step)
         if is_trade:
-            topic, held = spread.topics[step.partition], placement.movable[step.target]
+            topic = spread.topics[step.partition]
+            held = placement.movable[step.target]
             others = [
                 entry for entry in held if spread.topics[entry[1]] == topic and entry[1] != step.partition
             ]
@@ -82,10 +84,12 @@ class TabuSearch:
     def _best_step(
         self, source: int, replicas: list[tuple[int, int]], caps: Caps, *, may_trade: bool
     ) -> Step | None:
-        placement, load = self._placement, self._placement.load
+        placement = self._placement
+        load = self._placement.load
         excess = load[source] - caps[source]
         targets = sorted(load, key=lambda broker: load[broker] - caps[broker])
-        best, best_score = None, inf
+        best = None
+        best_score = inf
         for size, partition in replicas:
             allowed = (target for target in targets if self._is_allowed(partition, source, target, may_trade))
             for target in islice(allowed, _TARGETS_PER_REPLICA):
@@ -95,7 +99,8 @@ class TabuSearch:
                 score = overflow - min(size, excess) + self._cost_weight * cost
                 score += _NOISE * size * self._random.random()
                 if score < best_score and placement.cost + cost <= self._max_cost:
-                    best, best_score = Step(partition, source, target), score
+                    best = Step(partition, source, target)
+                    best_score = score
         return best
 
     def relieve_any(self, caps: Caps) -> bool:
@@ -122,7 +127,8 @@ class TabuSearch:
 
         Only brokers with few replicas need trades, since the others can take a different topic.
         """
-        placement, spread = self._placement, self._placement.spread
+        placement = self._placement
+        spread = self._placement.spread
         if self._tabu_until.get((partition, target), 0) > self._steps:
             return False
         if may_trade and len(placement.movable[target]) <= _REPLICAS_PER_STEP:

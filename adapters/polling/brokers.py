@@ -138,7 +138,8 @@ class BrokersPoller(Poller):
             response = await self._describe_cluster()
         self._check_cluster_id(response.cluster_id)
         self.state.cluster_id = response.cluster_id
-        was_unreachable, known = self.last_error is not None, self.state.brokers
+        was_unreachable = self.last_error is not None
+        known = self.state.brokers
         if was_unreachable:
             await self._recheck_silent()
         self.last_error = None
@@ -172,7 +173,8 @@ class BrokersPoller(Poller):
         broker stays listed until its session expires, so probing continues. A broker that is still listed after
         that is alive, and only unreachable from this machine. During a migration, fenced brokers stay listed too.
         """
-        has_no_quorum, fenced = self._may_be_frozen(), possibly_fenced_brokers(self._snapshot())
+        has_no_quorum = self._may_be_frozen()
+        fenced = possibly_fenced_brokers(self._snapshot())
         if has_no_quorum:
             self._no_quorum_at = time.monotonic()
         elif time.monotonic() - self._no_quorum_at > FENCED_WITHIN_S:
@@ -225,7 +227,8 @@ class BrokersPoller(Poller):
 
     def switch_to_replacement(self) -> bool:
         """Connect to the replacement cluster from now on. Return False if there is none."""
-        identity, cluster_id = self.state.pool.identity, self._replacement_cluster_id()
+        identity = self.state.pool.identity
+        cluster_id = self._replacement_cluster_id()
         if identity is None or cluster_id is None:
             return False
         successor = identity.replaced_by(cluster_id)
@@ -258,12 +261,14 @@ class BrokersPoller(Poller):
         except ExceptionGroup as group:
             raise group.exceptions[0] from None
         self._last_request_failed = False
-        self._last_response, self._described_at = response, self._polled_at
+        self._last_response = response
+        self._described_at = self._polled_at
         return response
 
     async def _confirmed_by_metadata(self) -> ClusterDescription | None:
         """Return the last description if this second's poll of the topics lists the same brokers."""
-        last, is_old = self._last_response, self._polled_at - self._described_at >= _MAX_REUSE_S
+        last = self._last_response
+        is_old = self._polled_at - self._described_at >= _MAX_REUSE_S
         if last is None or is_old or self._last_request_failed or self._next_header is None:
             return None
         if (header := await self._next_header()) is None or header.cluster_id != last.cluster_id:
@@ -313,7 +318,8 @@ class BrokersPoller(Poller):
     def _report_brokers(self, response: ClusterDescription) -> None:
         """Store the described brokers and emit events for them and for the cluster ID."""
         brokers = {broker.id: self._to_broker(broker) for broker in response.brokers}
-        before, self.state.brokers = self.state.brokers, brokers
+        before = self.state.brokers
+        self.state.brokers = brokers
         self._follow_rejoins(before)
         self.state.orient()
         stamp = self.state.stamp()
@@ -345,7 +351,8 @@ class BrokersPoller(Poller):
         silent_since = self._dead.get(described.id) or self.state.silent.get(described.id)
         if described.is_fenced:
             is_responding = self._responding.get(described.id, False)
-            state, silent_since = BrokerState.FENCED if is_responding else BrokerState.MISSING, None
+            state = BrokerState.FENCED if is_responding else BrokerState.MISSING
+            silent_since = None
         was_refused = self.state.probe_failures.get(described.id) is FailureKind.REFUSED
         return Broker(
             described.id,

@@ -199,10 +199,12 @@ class ControllerPoller(Poller):
 
     async def _read_claim(self) -> ControllerNode | None:
         """Read `/controller` if a KRaft controller may have taken over, and report the resulting mode."""
-        state, claim = self.state, None
+        state = self.state
+        claim = None
         if state.is_migration_enabled and self._read_znode is not None:
             claim = await self._read_znode()
-        before, state.is_claimed_by_kraft = state.cluster_mode, None if claim is None else claim.is_kraft
+        before = state.cluster_mode
+        state.is_claimed_by_kraft = None if claim is None else claim.is_kraft
         if state.cluster_mode is not before:
             state.sink([ClusterIdentified(state.stamp(), None, state.cluster_mode)])
         return claim
@@ -237,7 +239,8 @@ class ControllerPoller(Poller):
 
     async def _check_named_controllers(self) -> None:
         """Check that the named controllers belong to the brokers' cluster. Repeat it only for those that do not."""
-        expected, now = self.state.expected_cluster_id, time.monotonic()
+        expected = self.state.expected_cluster_id
+        now = time.monotonic()
         named = [
             address
             for address in self.state.target.bootstrap_controllers
@@ -375,10 +378,8 @@ class ControllerPoller(Poller):
         """Return whether no valid response has arrived for longer than `UNKNOWN_AFTER_S`, not counting logins."""
         network = self.state.pool.network
         since_login_s = asyncio.get_running_loop().time() - network.logged_in_at()
-        waited_s, limit_s = (
-            time.monotonic() - self._responded_at,
-            UNKNOWN_AFTER_S + network.connect_allowance_s(),
-        )
+        waited_s = time.monotonic() - self._responded_at
+        limit_s = UNKNOWN_AFTER_S + network.connect_allowance_s()
         # Reconnecting brokers could otherwise postpone the report forever.
         return min(waited_s, since_login_s) > limit_s or waited_s > limit_s + FORWARDED_TIMEOUT_S
 
@@ -452,7 +453,9 @@ class ControllerPoller(Poller):
         last = self._last if self._last_cluster_id == self.state.cluster_id else None
         if last is not None and response.quorum.leader_epoch < last.quorum.leader_epoch:
             raise _outdated_epoch_error()
-        self._last, self._last_cluster_id, self._preferred_node = response, self.state.cluster_id, node
+        self._last_cluster_id = self.state.cluster_id
+        self._last = response
+        self._preferred_node = node
         self.state.has_no_quorum = self._is_quorum_lost = False
         self.state.has_majority = self._leaderless_since = None
         self.state.quorum_epoch = response.quorum.leader_epoch
@@ -525,7 +528,8 @@ class ControllerPoller(Poller):
         """Return the event for a quorum without a leader, which is electing one unless its majority is gone."""
         is_first = self._leaderless_since is None
         self._leaderless_since = self._leaderless_since or self._responded_at
-        elapsed_s, has_majority = time.monotonic() - self._leaderless_since, self.state.has_majority
+        elapsed_s = time.monotonic() - self._leaderless_since
+        has_majority = self.state.has_majority
         self._is_quorum_lost |= elapsed_s > MAX_ELECTION_S if has_majority is None else not has_majority
         return ControllerChanged(
             self.state.stamp(),
@@ -567,7 +571,8 @@ class ControllerPoller(Poller):
 
     def _is_cut_off(self) -> bool:
         """Return whether nothing responds at all, so that unanswered requests say nothing about the quorum."""
-        heard_at, pool = self.state.heard_at, self.state.pool
+        heard_at = self.state.heard_at
+        pool = self.state.pool
         addresses = filter(None, map(pool.address_of, self.state.up))
         return (
             heard_at is not None

@@ -55,7 +55,8 @@ class ControllerRolesPoller(Poller):
 
     async def poll(self) -> None:
         """Read the roles that are needed and unknown, and report the quorum again if they include a controller."""
-        quorum, up = self._quorum, set(self.state.up)
+        quorum = self._quorum
+        up = set(self.state.up)
         if quorum is None or not has_vacancy(quorum) or up.isdisjoint(voter.id for voter in quorum.voters):
             return
         replicas = {(each.id, each.directory_id) for each in quorum.observers if each.id in up}

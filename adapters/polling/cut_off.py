@@ -137,7 +137,8 @@ class CutOffPoller(Poller):
 
     def _report(self, brokers: set[int]) -> None:
         """Set a fault for these and the stale brokers only, and read the cluster's metadata from other brokers."""
-        self._cut_off, pool = brokers, self.state.pool
+        pool = self.state.pool
+        self._cut_off = brokers
         brokers = brokers | self._stale
         self.state.clear_faults_except(self.what, [broker_location(broker) for broker in brokers])
         for broker in sorted(brokers):

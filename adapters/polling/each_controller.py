@@ -71,7 +71,8 @@ class EachControllerPoller(Poller):
 
         `answer` is None if there is no leader.
         """
-        was_unhealthy, self._has_leader = self.is_quorum_unhealthy, answer is not None
+        was_unhealthy = self.is_quorum_unhealthy
+        self._has_leader = answer is not None
         self.is_quorum_unhealthy = answer is None or _has_lagging_voter(answer.quorum)
         self._absent = set() if answer is None else _absent_voters(answer.quorum)
         if answer is not None:
@@ -86,7 +87,8 @@ class EachControllerPoller(Poller):
 
     def _update_voters(self, response: QuorumResponse) -> None:
         """Store each voter's address, log end offset and last contact time from the leader's response."""
-        now, quorum = time.time(), response.quorum
+        now = time.time()
+        quorum = response.quorum
         addresses = {voter.id: _controller_address(response, voter.id) for voter in quorum.voters}
         self._voters = {voter: address or self._voters.get(voter) for voter, address in addresses.items()}
         self._directory_ids = {voter.id: voter.directory_id for voter in quorum.voters}
@@ -202,11 +204,13 @@ class EachControllerPoller(Poller):
         """Query one controller for the leader that it knows. Return the result, and whether it was silent."""
         if address is None:
             return ControllerProbe(controller, None, None, reason="its address is unknown"), False
-        address_text, is_silent = str(address), False
+        address_text = str(address)
+        is_silent = False
         try:
             leader = await known_leader(self._link(address), cluster_id=self.state.expected_cluster_id)
         except AdapterError as error:
-            is_silent, evidence = _is_silence(error), evidence_of(error)
+            is_silent = _is_silence(error)
+            evidence = evidence_of(error)
             self._errors[address_text] = error
             result = ControllerProbe(
                 controller,
@@ -223,7 +227,8 @@ class EachControllerPoller(Poller):
         """Return the result with the time since which it has held and the controller's last known log end offset."""
         if result.address is None:
             return result
-        now, key = time.time(), result.address if result.id is None else result.id
+        now = time.time()
+        key = result.address if result.id is None else result.id
         before = next(
             (
                 previous
@@ -272,7 +277,8 @@ def _is_silence(error: AdapterError) -> bool:
 
 def _has_majority(probes: Sequence[ControllerProbe]) -> bool | None:
     """Return whether a majority of the voters responds, or None if too few of them can be checked."""
-    majority, down = quorum_majority(len(probes)), confirmed_down_controllers(probes)
+    majority = quorum_majority(len(probes))
+    down = confirmed_down_controllers(probes)
     if sum(probe.can_vote for probe in probes) >= majority:
         return True
     lost = sum(probe in down or probe.is_replaced for probe in probes)

@@ -78,7 +78,8 @@ class EligibleLeadersPoller(Poller):
             return timestamp if table == topic.table else -inf
 
         due: list[Topic] = []
-        partitions, now = 0, time.monotonic()
+        partitions = 0
+        now = time.monotonic()
         for topic in sorted(affected.values(), key=described_at):
             partitions += topic.partition_count
             if now - described_at(topic) < REFRESH_S or (due and partitions > PARTITIONS_PER_PAGE):

@@ -46,7 +46,8 @@ async def unlisted_names(on_disks: Iterable[Collection[str]], listed: Collection
 
 async def classify_missing_in_batches(link: Callable[[], Link], names: Collection[str]) -> MissingNames:
     """Request these topics by name to learn which are deleted and which are hidden. Raises AdapterError."""
-    result, ordered = MissingNames(), sorted(names)
+    result = MissingNames()
+    ordered = sorted(names)
     for start in range(0, len(ordered), NAMES_PER_REQUEST):
         batch = await classify_missing_topics(link(), ordered[start : start + NAMES_PER_REQUEST])
         result.gone += batch.gone
@@ -91,10 +92,12 @@ class HiddenTopics:
 
         `told` has the names of the visible topics, and `answer_bytes` is the size of the Metadata response.
         """
-        now, has_visible = monotonic(), bool(told)
+        now = monotonic()
+        has_visible = bool(told)
         if has_visible is self._had_visible and now - self._checked_at < CHECK_INTERVAL_S:
             return
-        self._had_visible, self._checked_at = has_visible, now
+        self._had_visible = has_visible
+        self._checked_at = now
         with suppress(TimeoutError):  # Topics may arrive before the brokers are known.
             async with network_timeout(QUICK_TIMEOUT_S, self._state.pool.network):
                 await (self.listings_read or self._state.is_oriented).wait()
@@ -164,7 +167,8 @@ class HiddenTopics:
 
         Raises AuthorizationError.
         """
-        up, known = self._state.up, self._state.on_disk
+        up = self._state.up
+        known = self._state.on_disk
         if may_query:
             unknown = [broker for broker in up if broker not in known]
             listings = await asyncio.gather(*map(self._fetch_disk_listing, unknown))

@@ -49,7 +49,8 @@ class InternalTopicsPoller(Poller):
 
         A principal that may not read the brokers' settings gets no faults.
         """
-        snapshot, up = self._snapshot(), self.state.up
+        snapshot = self._snapshot()
+        up = self.state.up
         if not snapshot.is_loaded or not up:
             return
         missing = [name for name in REPLICATION_SETTINGS if snapshot.topics.get(name) is None]

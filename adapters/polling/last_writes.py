@@ -38,13 +38,15 @@ def _batch_topics(topics: Iterable[Topic]) -> Iterator[Sequence[Topic]]:
 
     Small topics come first, so that a large one does not crowd them out.
     """
-    batch, remaining = list[Topic](), MAX_BATCH_PARTITIONS
+    batch = list[Topic]()
+    remaining = MAX_BATCH_PARTITIONS
     for topic in sorted(topics, key=attrgetter("partition_count")):
         if topic.partition_count > MAX_BATCH_PARTITIONS:
             break
         if topic.partition_count > remaining:
             yield batch
-            batch, remaining = [], MAX_BATCH_PARTITIONS
+            batch = []
+            remaining = MAX_BATCH_PARTITIONS
         batch.append(topic)
         remaining -= topic.partition_count
     yield batch

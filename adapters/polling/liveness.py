@@ -112,7 +112,8 @@ class LivenessPoller(Poller):
 
     async def _probe_unless_heard(self, broker: int) -> None:
         """Probe a broker, unless it responds to another poller in this tick."""
-        pool, tick_at = self.state.pool, asyncio.get_running_loop().time()
+        pool = self.state.pool
+        tick_at = asyncio.get_running_loop().time()
         await asyncio.sleep(SHARED_RESPONSE_S)
         if (address := pool.address_of(broker)) is None or pool.network.node(address).heard_at < tick_at:
             await self._probe_unless_triggered(broker, QUICK_TIMEOUT_S - SHARED_RESPONSE_S)
@@ -122,7 +123,8 @@ class LivenessPoller(Poller):
             await self._probe(broker, timeout_s)
 
     async def _probe(self, broker: int, timeout_s: float | None = None) -> None:
-        since, sent_at = self._failing_since.get(broker), time.time()
+        since = self._failing_since.get(broker)
+        sent_at = time.time()
         is_silent = await self._is_silent(broker, timeout_s or QUICK_TIMEOUT_S)
         if is_silent is None and broker in self.state.silent:
             return  # Only a response ends a silence.
@@ -138,7 +140,8 @@ class LivenessPoller(Poller):
     async def _is_silent(self, broker: int, timeout_s: float) -> bool | None:
         """Send a probe. Return None if its failure does not show that the broker has stopped responding."""
         limit = self._limits[broker]
-        limit.running, limit.sent_at = limit.running + 1, time.monotonic()
+        limit.running = limit.running + 1
+        limit.sent_at = time.monotonic()
         try:
             error = await self._ping(broker, Lane.READ, timeout_s)
             if error is None or await self._is_alive_despite(broker, error, timeout_s):
@@ -232,6 +235,7 @@ class LivenessPoller(Poller):
             asyncio.get_running_loop().call_later(PERIOD_S, self._announce_held_changes)
 
     def _announce_held_changes(self) -> None:
-        held, self._held_changes = self._held_changes, None
+        held = self._held_changes
+        self._held_changes = None
         if held:
             self._announce()

@@ -36,7 +36,8 @@ class MismatchPoller(Poller):
         """Recheck the mismatched addresses and update the faults. The first poll verifies all bootstrap addresses."""
         started = time.monotonic()
         await self.state.is_oriented.wait()
-        pool, reported = self.state.pool, self.state.fault_locations(self.what)
+        pool = self.state.pool
+        reported = self.state.fault_locations(self.what)
         due = [address for address in pool.mismatches(self.state.up) if str(address) in reported]
         await asyncio.gather(*(pool.recheck(address, timeout_s=QUICK_TIMEOUT_S) for address in due))
         if not self.first_round.is_set():

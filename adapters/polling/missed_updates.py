@@ -69,7 +69,8 @@ class MissedUpdates:
 
     async def find(self, current: BrokerView, snapshot: ClusterSnapshot) -> set[int]:
         """Return the brokers whose view of a topic differs from the controller's, and does not move."""
-        controller, self.authority = current.metadata.header.controller_id, None
+        controller = current.metadata.header.controller_id
+        self.authority = None
         if (
             self._state.cluster_mode is not Mode.ZOOKEEPER
             or controller is None

@@ -60,7 +60,8 @@ class MissingListenerPoller(Poller):
             snapshot = self._snapshot()
             suspects = self._suspects(snapshot)
             self.state.clear_faults_except(self.what, [broker_location(broker) for broker in suspects])
-            before, self._checked = self._checked, suspects
+            before = self._checked
+            self._checked = suspects
             if not suspects:
                 self._listener = None
             elif suspects != before or time.monotonic() - self._checked_at >= _RECHECK_S:
@@ -72,9 +73,11 @@ class MissingListenerPoller(Poller):
         """Return the unlisted brokers that may be running, each with whether it is in an ISR."""
         if not self.state.up or snapshot.is_compatible_server or snapshot.is_unanswered:
             return {}
-        shares, suspects = (snapshot.reported_topics or snapshot.topics).shares, {}
+        shares = (snapshot.reported_topics or snapshot.topics).shares
+        suspects = {}
         for broker in snapshot.hosts.keys() - self.state.brokers.keys():
-            is_in_isr, fetches = shares.get(broker, EMPTY_SHARE).in_sync > 0, _fetches(snapshot, broker)
+            is_in_isr = shares.get(broker, EMPTY_SHARE).in_sync > 0
+            fetches = _fetches(snapshot, broker)
             if fetches or (fetches is None and is_in_isr):
                 suspects[broker] = is_in_isr
         return suspects

@@ -150,7 +150,8 @@ class EachBrokerPoller(Poller):
 
     async def poll_due_brokers(self) -> None:
         """Poll all brokers that are up, or only the unresponsive ones if a full poll is not due yet."""
-        up, now = self._polled_brokers(), monotonic()
+        up = self._polled_brokers()
+        now = monotonic()
         is_full_poll = now - self._all_polled_at >= self.full_period_s() * self.state.pace
         due = (
             up
@@ -158,8 +159,10 @@ class EachBrokerPoller(Poller):
             else [broker for broker in up if broker in self._silent]
         )
         if due is up:
-            self._all_polled_at, self._is_hurried = now, False
-        semaphore, before = asyncio.Semaphore(self._concurrency), set(self._silent)
+            self._all_polled_at = now
+            self._is_hurried = False
+        semaphore = asyncio.Semaphore(self._concurrency)
+        before = set(self._silent)
         await asyncio.gather(*(self._poll_and_record(broker, semaphore) for broker in due))
         self._silent.intersection_update(up)
         self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else RETRY_INTERVAL_S
@@ -311,7 +314,8 @@ class ModePoller(EachBrokerPoller):
         """Update and report the cluster's mode and metadata version from one broker's API versions."""
         mode = detect_mode(versions)
         if broker is not None:
-            self._modes[broker], self._is_migrating[broker] = mode, versions.is_migrating
+            self._modes[broker] = mode
+            self._is_migrating[broker] = versions.is_migrating
         self.state.zookeeper_brokers = {each for each, own in self._modes.items() if own is Mode.ZOOKEEPER}
         self.state.unmigrated_brokers.difference_update(self._modes)
         self.state.unmigrated_brokers.update(self.state.zookeeper_brokers)

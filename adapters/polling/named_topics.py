@@ -78,5 +78,6 @@ class NamedTopicsPoller(TopicsPoller):
             for partition in partitions(topic.table):
                 for broker in partition.replicas:
                     replicas.setdefault(broker, {}).setdefault(topic.name, []).append(partition.index)
-        self.state.replicas, self.state.awaits_replicas = replicas, False
+        self.state.replicas = replicas
+        self.state.awaits_replicas = False
         self.state.orient()

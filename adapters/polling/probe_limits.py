@@ -27,7 +27,8 @@ class _ClosureBackoff:
         if elapsed_s < self._backoff_s:
             return False
         doubled_s = 2 * self._backoff_s if elapsed_s < 2 * _MAX_BACKOFF_S else 0.0
-        self._closed_at, self._backoff_s = now, min(max(MIN_INTERVAL_S, doubled_s), _MAX_BACKOFF_S)
+        self._closed_at = now
+        self._backoff_s = min(max(MIN_INTERVAL_S, doubled_s), _MAX_BACKOFF_S)
         return True
 
 
@@ -48,4 +49,5 @@ class ProbeLimit:
         return idle_s is None or (self._idle if idle_s >= _MIN_IDLE_TIMEOUT_S else self._active).admit(now)
 
     def reset_backoff(self) -> None:
-        self._idle, self._active = _ClosureBackoff(), _ClosureBackoff()
+        self._idle = _ClosureBackoff()
+        self._active = _ClosureBackoff()

@@ -11,7 +11,8 @@ def infer_broker_release(versions: ApiVersions) -> str | None:
 
     A proxy that understands the protocol offers only the API versions that it knows.
     """
-    release, level = infer_release(versions.ranges), versions.finalized_features.get(METADATA_VERSION, 0)
+    release = infer_release(versions.ranges)
+    level = versions.finalized_features.get(METADATA_VERSION, 0)
     needed = metadata_version_text(level).partition("-")[0]
     if release is None or not (release[0].isdigit() and needed[0].isdigit()):
         return release

@@ -86,7 +86,8 @@ class SharedAddressPoller(Poller):
             return
         found = await find_shared_addresses(state.pool, advertised)
         self._found = [each if each.reached else self._previous_result(each) for each in found]
-        self._tested, self._due_at = advertised, time.monotonic() + _RECHECK_S if found else inf
+        self._tested = advertised
+        self._due_at = time.monotonic() + _RECHECK_S if found else inf
         state.clear_faults_except(self.what, [str(each.address) for each in found])
         for each in self._found:
             state.set_fault(self.what, str(each.address), each.reason, is_urgent=bool(each.reached))

@@ -43,7 +43,9 @@ class StaleViewPoller(Poller):
     ) -> None:
         """Create the poller. `on_stale` is called when a stale broker may have supplied the current data."""
         super().__init__(state)
-        self._snapshot, self._cut_off, self._on_stale = snapshot, cut_off, on_stale
+        self._snapshot = snapshot
+        self._cut_off = cut_off
+        self._on_stale = on_stale
         self._is_following = asyncio.Lock()
         self._has_checked = False
         self._missed_updates = MissedUpdates(state)
@@ -87,7 +89,8 @@ class StaleViewPoller(Poller):
                 dropped = await self._find_dropped(confirmation, authority, is_routine=is_routine)
             suspects = {*self._inactive_brokers(), *self.state.silent}
             report_hung_brokers(self.state, suspects, confirmation.view.brokers.values())
-            has_changed, self.uninformed = not uninformed <= self._stale, uninformed
+            has_changed = not uninformed <= self._stale
+            self.uninformed = uninformed
             # A broker that is shutting down can be behind for its last moments.
             self._stale = uninformed | (dropped & self._suspects if is_routine else dropped)
             self._suspects = dropped
@@ -121,7 +124,8 @@ class StaleViewPoller(Poller):
         self, confirmation: Confirmation, current: BrokerView, *, is_routine: bool
     ) -> set[int]:
         """Return the brokers that list themselves as active, although the current metadata omits them."""
-        pool, compared = self.state.pool, (confirmation.view, *confirmation.stale)
+        pool = self.state.pool
+        compared = (confirmation.view, *confirmation.stale)
         addresses: set[Address] = {at for view in compared for at in view.brokers.values()}
         known = [pool.address_of(each) for each in {*self._inactive_brokers(), *self.state.brokers}]
         addresses.update(filter(None, known), self.state.target.bootstrap_servers if None in known else ())

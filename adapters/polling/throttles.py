@@ -110,7 +110,8 @@ class ThrottlesPoller(Poller):
 
     async def _find_keys_in_use(self, config_keys: Sequence[str]) -> frozenset[str]:
         """Return the config keys that are set on some topic, stopping at the first batch of topics that sets any."""
-        names, link = sorted(self._names()), self.state.any_broker(Lane.BULK, timeout_s=RESPONSE_TIMEOUT_S)
+        names = sorted(self._names())
+        link = self.state.any_broker(Lane.BULK, timeout_s=RESPONSE_TIMEOUT_S)
         for start in range(0, len(names), TOPICS_PER_REQUEST):
             response = await describe_topic_configs(
                 link, names[start : start + TOPICS_PER_REQUEST], config_keys

@@ -57,7 +57,8 @@ async def fetch_details_of_topics(
     """Return what `fetch_topic_details` does for each topic. The topics share their requests."""
     if not topics:
         return []
-    client, leaders = KafkaClient(pool, timeout_s=timeout_s), LeaderMap(topics)
+    client = KafkaClient(pool, timeout_s=timeout_s)
+    leaders = LeaderMap(topics)
     names = [topic.name for topic in topics]
     offsets, eligible, configs = await asyncio.gather(
         client.offset_ranges((key for name in names for key in leaders.online(name)), leaders),
@@ -82,7 +83,8 @@ def _build_details(
     configs: Mapping[str, ConfigValue] | AdapterError,
 ) -> TopicDetails:
     """Combine one topic's results, with a fault for each leader or request that failed."""
-    ranges, errors = known_values(offsets), leaders.first_errors(offsets).items()
+    ranges = known_values(offsets)
+    errors = leaders.first_errors(offsets).items()
     faults = [_fault_from_error("offsets", leader_text(name, leader), error) for leader, error in errors]
     for what, result in (("eligible leaders", eligible), ("configuration", configs)):
         if isinstance(result, AdapterError):

@@ -109,14 +109,16 @@ async def fetch_topic_producers(
     `brokers` lists all brokers that may coordinate transactions. Offline partitions are skipped, unless
     `waits_for_leaders` is set. Raises AdapterError if every leader fails.
     """
-    client, leaders = KafkaClient(pool, timeout_s=timeout_s), LeaderMap([topic])
+    client = KafkaClient(pool, timeout_s=timeout_s)
+    leaders = LeaderMap([topic])
     everywhere = [(topic.name, index) for index in range(topic.partition_count)]
     partitions = everywhere if waits_for_leaders else leaders.online(topic.name)
     retry = RetryPolicy(timeout_s, waits_for_leader=True) if waits_for_leaders else None
     results = await client.on_leaders(
         ApiKey.DESCRIBE_PRODUCERS, partitions, describe_leader_producers, leaders, retry=retry
     )
-    known, errors = known_values(results), leaders.first_errors(results)
+    known = known_values(results)
+    errors = leaders.first_errors(results)
     if errors and not known:
         raise next(iter(errors.values()))
     coordinators = {*brokers, *map(leaders.leader, results)} - {NO_LEADER}

@@ -151,7 +151,8 @@ class TopicsPoller(Poller):
 
         Use this when a better source has taken over and the polled state was dropped.
         """
-        self.decoder, self.bytes = MetadataDecoder(), 0
+        self.decoder = MetadataDecoder()
+        self.bytes = 0
         self.ids.clear()
         self._short.clear()
         self._missing.clear()
@@ -170,7 +171,8 @@ class TopicsPoller(Poller):
         self._took_s = time.monotonic() - self._requested_at
         if self.is_covered:
             return
-        self.bytes, decoder = len(raw.data), self.decoder
+        self.bytes = len(raw.data)
+        decoder = self.decoder
         metadata = await run_steps(decoder.decode_all(raw, self._on_part))
         if decoder is not self.decoder:
             return
@@ -222,7 +224,8 @@ class TopicsPoller(Poller):
     async def _fetch_all(self) -> RawMetadata:
         """Return the raw Metadata response for all topics, using the prefetched request if there is one."""
         if self._prefetched is not None:
-            prefetched, self._prefetched = self._prefetched, None
+            prefetched = self._prefetched
+            self._prefetched = None
             return await prefetched
         return await fetch_metadata(
             self.state.any_broker(Lane.WHOLE, timeout_s=self._request_timeout_s()), None

@@ -20,13 +20,15 @@ class TopicsFirst:
     """A barrier that costs one read of the topics for each such broker."""
 
     def __init__(self, state: PollState, topics: Poller) -> None:
-        self._state, self._topics = state, topics
+        self._state = state
+        self._topics = topics
         self._revision = 0
 
     async def wait(self, active: Collection[int]) -> None:
         """Wait for a poll of the topics that starts now. One that is in flight may be stale."""
         pool = self._state.pool
-        before, self._revision = self._revision, pool.choice.stale.revision
+        before = self._revision
+        self._revision = pool.choice.stale.revision
         has_switched = before != self._revision
         if has_switched or any(each in self._state.up and each not in active for each in self._state.silent):
             with suppress(TimeoutError):

@@ -35,7 +35,8 @@ class WrongAddressPoller(Poller):
         return _PERIOD_S
 
     async def poll(self) -> None:
-        state, now = self.state, time.monotonic()
+        state = self.state
+        now = time.monotonic()
         addresses = {broker: address for broker in state.up if (address := state.pool.address_of(broker))}
         # `SharedAddressPoller` reports an address that several brokers advertise.
         shared = [*addresses.values()]

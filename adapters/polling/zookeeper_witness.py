@@ -111,7 +111,8 @@ class ZooKeeperWitnessPoller(Poller):
         """Return the brokers that the witness lists, or None unless it reads from ZooKeeper now."""
         if self.list_topics is not None and not (snapshot.topics or self._listed):
             self._listed = (await self.list_topics())[:_MAX_TOPICS]
-        pool, broker = self.state.pool, self._witness(snapshot)
+        pool = self.state.pool
+        broker = self._witness(snapshot)
         if broker is None or time.monotonic() < self._retry_at.get(broker, 0):
             return None
         if (is_working := await self.is_zookeeper_working()) is False:

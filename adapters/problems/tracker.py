@@ -105,7 +105,9 @@ class ProblemTracker:
 
         The previous object is returned if nothing has changed.
         """
-        found, is_later, self._updated_at = list(found), now >= self._updated_at, now
+        found = list(found)
+        is_later = now >= self._updated_at
+        self._updated_at = now
         if is_later and found == self._found and tuple(not_known) == self.view.not_known:
             return self.view
         self._found = found
@@ -114,7 +116,8 @@ class ProblemTracker:
             for problem in {problem.key: problem for problem in found}.values()
         ]
         self._seen = {problem.key: _StartTime(problem.since or now, problem.is_at_least) for problem in dated}
-        problems, unknown = _sort_problems(link_causes(with_prerequisites(dated))), tuple(not_known)
+        problems = _sort_problems(link_causes(with_prerequisites(dated)))
+        unknown = tuple(not_known)
         if (problems, unknown) != (self.view.problems, self.view.not_known):
             self.view = ProblemsSnapshot(problems, unknown)
         return self.view

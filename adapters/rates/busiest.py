@@ -28,7 +28,8 @@ class BusyTopic(NamedTuple):
 
 def busiest_topics(rates: RatesSnapshot, count: int) -> Generator[None, None, tuple[BusyTopic, ...]]:
     """Return up to `count` topics, busiest first, yielding to the event loop. Idle topics are omitted."""
-    current, slots = rates.with_lower_bounds, rates.topics.slots
+    current = rates.with_lower_bounds
+    slots = rates.topics.slots
     frames = rates.topics.tiers[0]
     names = dict.fromkeys(rates.busiest(count))
     yield

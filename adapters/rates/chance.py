@@ -30,7 +30,8 @@ def are_apart(one: float, other: float, factor: float = FACTOR) -> bool:
 
 def runs_of(flags: Iterable[bool]) -> list[range]:
     """Return the places of each unbroken run of true flags."""
-    runs, start = [], 0
+    runs = []
+    start = 0
     for flag, group in groupby(flags):
         end = start + len(list(group))
         if flag:

@@ -135,7 +135,8 @@ def _is_still_silent(periods: Sequence[Period], since: float) -> bool:
 
 def _without_stray_records(frames: Sequence[Period]) -> list[Period]:
     """Return the frames without the last one or two records, if a silent frame precedes them."""
-    records, silent_from = 0.0, len(frames)
+    records = 0.0
+    silent_from = len(frames)
     for place in reversed(range(len(frames))):
         start, end, rate = frames[place]
         records += rate * (end - start)
@@ -249,7 +250,8 @@ def _change_of_level(cells: Sequence[Period], cell_s: float) -> TrafficChange | 
     rates = [cell.rate for cell in cells]
     if len(rates) < _MIN_EARLIER_CELLS + RUN:
         return None
-    latest, block = rates[-RUN:], round(BLOCK_S / cell_s)
+    latest = rates[-RUN:]
+    block = round(BLOCK_S / cell_s)
     after = median(latest)
     before = _earlier_level(rates[:-RUN], after, block)
     if not before:

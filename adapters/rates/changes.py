@@ -78,7 +78,8 @@ class ChangeFinder:
         self, rates: RatesSnapshot, frames: Sequence[Sequence[float]], name: str, *, is_due: bool
     ) -> float | None:
         """Return a suspect's place in the queue: the largest jumps first, and then the others in turn."""
-        slot, known = rates.topics.slots.get(name), self.changes.get(name)
+        slot = rates.topics.slots.get(name)
+        known = self.changes.get(name)
         if known:
             current = rates.per_s(name)
             if current is None or (known.kind == "stop" and current == 0):
@@ -102,7 +103,8 @@ def _known_rates(frames: Iterable[Sequence[float]], slot: int | None) -> list[fl
 
 def _jump(rates: Sequence[float]) -> float:
     """Return how far the last two frames are from all those shortly before, or 0 if they are not clearly apart."""
-    earlier, latest = rates[:-4], rates[-2:]
+    earlier = rates[:-4]
+    latest = rates[-2:]
     if earlier:
         for low, high in ((max(earlier), min(latest)), (max(latest), min(earlier))):
             if high > low and sqrt(FRAME_S * high) > 1.1 * sqrt(FRAME_S * low) + 0.5:
@@ -120,7 +122,8 @@ def _may_have_changed(rates: RatesSnapshot, name: str, live: Sequence[float]) ->
     levels = [live[0], *_means(live, _BLOCK_FRAMES)]
     for frames in _RECENT_FRAMES:
         latest = live[-frames:]
-        records, seconds = FRAME_S * sum(latest), FRAME_S * len(latest)
+        records = FRAME_S * sum(latest)
+        seconds = FRAME_S * len(latest)
         for expected in (seconds * min(levels), seconds * max(levels)):
             is_far = are_apart(records, expected, _SUSPECT_FACTOR)
             if is_far and surprise(records, expected) > BEYOND_CHANCE_RECORDS / 2:

@@ -128,7 +128,8 @@ class FrameHistory:
 
     def drain_changes(self) -> list[SlotBackfill | SlotWipe]:
         """Return the edits made to earlier frames since the previous call. The first call starts the journal."""
-        changes, self._journal = self._journal or [], []
+        changes = self._journal or []
+        self._journal = []
         return changes
 
     def push(self, frame: RateFrame, limits: Sequence[int]) -> Steps[None]:
@@ -153,7 +154,8 @@ class FrameHistory:
     def _push_mean(self, tier_index: int, newest: RateFrame, finer: Sequence[RateFrame]) -> Steps[None]:
         """Append the mean of the `finer` frames to a coarser tier, yielding to the event loop."""
         size = len(newest.values)
-        mean, coarse = array("f"), self._frames[tier_index]
+        mean = array("f")
+        coarse = self._frames[tier_index]
         previous = coarse[-1].values if coarse else array("f")
         for start in range(0, size, SLOTS_PER_STEP):
             end = min(start + SLOTS_PER_STEP, size)
@@ -208,7 +210,8 @@ def _pad_with_nan(values: array[float], size: int) -> array[float]:
 
 def tier_limits(tiers: Sequence[HistoryTier], slots: int, room_bytes: int) -> tuple[int, ...]:
     """Return how many frames of each tier fit in `room_bytes`. Finer tiers have priority."""
-    limits, remaining = [], max(room_bytes, 0) // (VALUE_BYTES * max(slots, 1))
+    limits = []
+    remaining = max(room_bytes, 0) // (VALUE_BYTES * max(slots, 1))
     for tier in tiers:
         limits.append(min(tier.count, remaining))
         remaining -= limits[-1]

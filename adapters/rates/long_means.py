@@ -16,10 +16,12 @@ _DAY_S: Final = 86_400
 def partition_share(rates: RatesSnapshot, topic: str, index: int) -> float | None:
     """Return a partition's fraction of its topic's records, or None if none arrived while both were measured."""
     own = total = 0.0
-    parts, wholes = rates.spark((topic, index), _WINDOW_S), rates.spark(topic, _WINDOW_S)
+    parts = rates.spark((topic, index), _WINDOW_S)
+    wholes = rates.spark(topic, _WINDOW_S)
     for part, whole in zip(parts, wholes, strict=True):
         if part is not None and whole is not None:
-            own, total = own + part, total + whole
+            own = own + part
+            total = total + whole
     return min(1.0, own / total) if total else None
 
 

@@ -96,7 +96,9 @@ class _CountersBuilder:
         if _CONTROLLER_IDLE in full_name or (self.is_of_broker and not is_of_broker):
             return
         if is_of_broker and not self.is_of_broker:
-            self.is_of_broker, self.idle, self.idle_ns = True, None, None
+            self.is_of_broker = True
+            self.idle = None
+            self.idle_ns = None
         if not normalised.endswith((*_COUNTER_SUFFIXES, *_IDLE_SUFFIXES)):
             return
         # The suffix proves nothing: Confluent's rules name the ratio `_total`, and give the counter no suffix.
@@ -138,7 +140,8 @@ def _collect_sample(name: str, labels: Mapping[str, str], value: float, builder:
         return
     if "brokertopicmetrics" not in normalised or any(other in full_name for other in _IGNORED_METRICS):
         return
-    is_in, topic = "bytesin" in full_name, labels.get("topic") or None
+    is_in = "bytesin" in full_name
+    topic = labels.get("topic") or None
     if normalised.endswith(_BARE_BYTES):
         builder.bare_bytes.append((is_in, topic, value))
     elif normalised.endswith(_COUNTER_SUFFIXES) and (is_in or "bytesout" in full_name):

@@ -35,7 +35,8 @@ class PartitionHistory:
         `pinned` and `seen` (visible) are (topic, partition count) pairs, most important first.
         """
         self.left_out = max(0, sum(count for _, count in pinned) - MAX_HISTORY_PARTITIONS)
-        remaining, sizes = MAX_HISTORY_PARTITIONS, dict[str, int]()
+        remaining = MAX_HISTORY_PARTITIONS
+        sizes = dict[str, int]()
         for name, count in dict([*pinned, *seen]).items():
             if remaining <= 0:
                 break

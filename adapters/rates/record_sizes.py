@@ -53,7 +53,8 @@ class RecordSizes:
 
         `at` is the `time.monotonic()` at which the sizes were read.
         """
-        before, now = self._before.get(broker, {}), dict[str, dict[int, _LogPosition]]()
+        before = self._before.get(broker, {})
+        now = dict[str, dict[int, _LogPosition]]()
         for number, track in enumerate(tracks, 1):
             topic_sizes = sizes.get(track.name)
             led = next((indexes for leader, indexes in track.groups if leader == broker), None)
@@ -68,7 +69,8 @@ class RecordSizes:
         self, name: str, before: Mapping[int, _LogPosition], now: Mapping[int, _LogPosition]
     ) -> None:
         """Add a record size sample from the partitions whose size and end offset both grew."""
-        grown_bytes, records = 0, 0.0
+        grown_bytes = 0
+        records = 0.0
         for index, (size, offset) in now.items():
             previous = before.get(index)
             if previous is not None and size > previous[0] and offset - previous[1] >= 1:

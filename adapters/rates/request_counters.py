@@ -89,7 +89,8 @@ def parse_request_counters(samples: Iterable[Sample]) -> RequestCounters:
     """Collect the latency metrics among a broker's samples."""
     counters = RequestCounters()
     for raw_name, raw_labels, value in samples:
-        name, labels = _normalise(raw_name), {_normalise(key): text for key, text in raw_labels.items()}
+        name = _normalise(raw_name)
+        labels = {_normalise(key): text for key, text in raw_labels.items()}
         full_name = name + _normalise(labels.get("name", ""))
         if "requestmetrics" in name:
             if timer := _find_timer(counters, full_name, labels.get("request")):

@@ -114,5 +114,6 @@ class KeyedSeries(Generic[K]):
     def snapshot(self) -> SeriesSnapshot[K]:
         """Return a snapshot of all series for other threads."""
         if not self._is_published:
-            self._published_slots, self._is_published = dict(self._slots), True
+            self._published_slots = dict(self._slots)
+            self._is_published = True
         return SeriesSnapshot(self._published_slots, self.frames.snapshot(), self._shown[:])

@@ -21,7 +21,8 @@ class SleepDetector:
 
     def step_s(self) -> float:
         """Return how far sleep or a change of the clock has moved the wall clock since the previous call."""
-        before, self._offset_s = self._offset_s, self._clock_offset()
+        before = self._offset_s
+        self._offset_s = self._clock_offset()
         step_s = self._offset_s - before
         return step_s if abs(step_s) > MIN_DRIFT_S else 0.0
 

@@ -90,7 +90,8 @@ class SmoothedRate:
         if is_partial != self._is_partial:  # Complete rates and lower bounds are never averaged together.
             self.reset()
             self._is_partial = is_partial
-        times, records = self._times, self._records
+        times = self._times
+        records = self._records
         if rate == 0 and records[-1] == records[0] and times[-1] - times[0] >= WINDOW_S:
             self._bursty_until -= seconds  # Most topics are idle, and their clock stands still.
             self._fell_from = 0.0  # The fall is too old to be a stall.
@@ -123,7 +124,8 @@ class SmoothedRate:
         self._window = max(0, self._window - samples)
 
     def _restart_if_shifted(self) -> None:
-        times, records = self._times, self._records
+        times = self._times
+        records = self._records
         for size in _CELL_SAMPLES:
             start = len(times) - 1 - RUN * size
             if start < RUN * size or self._samples % size:  # Each size is tested when a cell is full.
@@ -141,7 +143,8 @@ class SmoothedRate:
     def _new_level(self, start: int, size: int, before: float, after: float) -> float | None:
         """Return the new level, if the three cells from `start` on are a shift."""
         # Can chance explain it?
-        seconds, is_rise = self._times[-1] - self._times[start], after > before
+        seconds = self._times[-1] - self._times[start]
+        is_rise = after > before
         if surprise(after * seconds, before * seconds) < _SHIFT_SURPRISE:
             return None
         until, level = (self._usual_until or {}).get((size, is_rise), (0, 0.0))
@@ -157,7 +160,8 @@ class SmoothedRate:
             return None
 
         # Is it unusual for this topic? A silence is judged only by its length.
-        rates, cell_s = self._cell_rates(start % size, size), seconds / RUN
+        rates = self._cell_rates(start % size, size)
+        cell_s = seconds / RUN
         if (missing := _cells_until_unusual(rates, cell_s, before, after)) > 0:
             # Batched traffic gets here in every pause, so the search is not repeated while it cannot succeed.
             self._usual_until = self._usual_until or {}
@@ -181,7 +185,8 @@ class SmoothedRate:
         """Note a brief rise, so that the next ones are averaged. A catch-up differs: it ends at the old level."""
         now = self._times[-1]
         if after > before:
-            self._rose_at, self._bursty_until = now, -inf
+            self._rose_at = now
+            self._bursty_until = -inf
         elif now - self._rose_at >= _MAX_BURST_S:
             self._fell_from = before
         elif after == 0 or are_apart(after, self._fell_from):
@@ -196,7 +201,8 @@ class SmoothedRate:
         elif after < before:
             self._unsettled = RUN - 1
         self._forget(start)
-        self._window, self._usual_until = 0, None
+        self._window = 0
+        self._usual_until = None
 
     @classmethod
     def of(cls, rates: Sequence[float]) -> float:
@@ -213,7 +219,8 @@ def _cells_until_unusual(rates: Sequence[float], cell_s: float, before: float, a
     """Return how many more cells the current stray needs to outlast the earlier ones that were not chance."""
     *others, current = strays(rates, before, after)
     for run in sorted(others, key=len, reverse=True):
-        records, expected = cell_s * sum(rates[run.start : run.stop]), cell_s * before * len(run)
+        records = cell_s * sum(rates[run.start : run.stop])
+        expected = cell_s * before * len(run)
         if surprise(records, expected) > _STRAY_SURPRISE:
             return _PATIENCE * len(run) + 1 - len(current)
     return 0

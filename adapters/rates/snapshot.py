@@ -271,12 +271,15 @@ class RatesSnapshot:
 
     def _times(self, frames: Sequence[RateFrame]) -> list[float]:
         """Return the frames' times. If the wall clock was set back, those of the earlier frames move back with it."""
-        times, shift_s = [], 0.0
-        later_at, later_clock = self.at, self.clock
+        times = []
+        shift_s = 0.0
+        later_at = self.at
+        later_clock = self.clock
         for frame in reversed(frames):
             if frame.at + shift_s > later_at + MIN_DRIFT_S:
                 shift_s = later_at - max(0.0, later_clock - frame.clock) - frame.at
-            later_at, later_clock = frame.at + shift_s, frame.clock
+            later_at = frame.at + shift_s
+            later_clock = frame.clock
             times.append(later_at)
         return times[::-1]
 

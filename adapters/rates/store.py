@@ -130,7 +130,8 @@ class RateStore:
         yield from self._application_totals.slots.end(at, clock, full)
         yield from self.topics.end(at, clock, self._limits)
         if clock - self._checked_at >= CHECK_INTERVAL_S and len(self._tiers) > 1:
-            self._checked_at, rates = clock, RatesSnapshot(at=at, clock=clock, topics=self.topics.snapshot())
+            rates = RatesSnapshot(at=at, clock=clock, topics=self.topics.snapshot())
+            self._checked_at = clock
             yield from self._finder.check(rates, rates.topics.slots)
 
     def _record_topic(self, track: TopicRateTracker, tick: Tick, since: float, sampled_at: float) -> None:
@@ -150,10 +151,13 @@ class RateStore:
 
     def _record_rate(self, track: TopicRateTracker, rate: float, tick: Tick) -> None:
         """Record a topic's known rate, and backfill earlier frames if the sample spans several ticks."""
-        name, before = track.name, track.covers_from
+        name = track.name
+        before = track.covers_from
         seconds = tick.clock - before if before is not None else tick.seconds
         track.shown.add(rate, seconds)
-        track.missed, track.has_value, track.covers_from = 0, True, tick.clock
+        track.missed = 0
+        track.has_value = True
+        track.covers_from = tick.clock
         if rate or track.idle_since is None:
             track.idle_since = None if rate else tick.clock
         if track.gap_from is not None and not track.has_offline_partition:
@@ -212,7 +216,8 @@ class RateStore:
         track.idle_since = None
         self._start_series(track.name, after)
         self.topics.fill(track.name, after, clock, rate)
-        track.has_value, track.covers_from = True, clock
+        track.has_value = True
+        track.covers_from = clock
 
     def mark_idle(self, track: TopicRateTracker) -> None:
         """Mark a topic as idle, and therefore no longer sampled every tick."""

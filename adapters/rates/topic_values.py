@@ -36,5 +36,6 @@ class TopicValues:
     def snapshot(self) -> Mapping[str, float]:
         """Return a copy of all values that is safe to read from any thread."""
         if self._is_changed:
-            self._snapshot, self._is_changed = dict(self._values), False
+            self._snapshot = dict(self._values)
+            self._is_changed = False
         return self._snapshot

@@ -47,11 +47,9 @@ class TickSums:
 
         Samples taken at or before `since` are stale. `is_fresh` means that the topic has no stale samples.
         """
-        mean, rate_at, stamp_at = (
-            self._sizes.mean(track.name),
-            track.rates.__getitem__,
-            track.stamps.__getitem__,
-        )
+        mean = self._sizes.mean(track.name)
+        rate_at = track.rates.__getitem__
+        stamp_at = track.stamps.__getitem__
         for leader, indexes in track.groups:
             leader_rate = sum(map(rate_at, indexes))
             is_stale = not is_fresh and min(map(stamp_at, indexes)) <= since
@@ -71,7 +69,8 @@ class TickSums:
 
     def _sum_measured(self, track: TopicRateTracker, indexes: Sequence[int], since: float) -> float:
         """Return the rate of those partitions that were measured, or NaN if none was, and count the others."""
-        rates, stamps = track.rates, track.stamps
+        rates = track.rates
+        stamps = track.stamps
         missing = {index for index in indexes if stamps[index] <= since or rates[index] != rates[index]}
         example, total = self.unmeasured or ("", 0)
         if not example or example.startswith("__"):  # An application's topic says more than an internal one.

@@ -158,7 +158,9 @@ class TopicRateTracker:
         A decreased offset makes the rate unknown, because the log was truncated or replaced. An unchanged
         offset means zero, even after failed samples.
         """
-        known, rates, stamps = self._offsets, self.rates, self.stamps
+        known = self._offsets
+        rates = self.rates
+        stamps = self.stamps
         for index, offset in zip(indexes, offsets, strict=True):
             before = known[index]
             if before == offset or (before < UNKNOWN and UNKNOWN - 1 - before == offset):

@@ -108,7 +108,8 @@ def encode_topics(topics: Sequence[TopicState], blobs: Blobs) -> Any:
 def decode_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...]:
     """Decode the output of `encode_topics`. Raises ProtocolError if its parts do not match."""
     tables = from_portable(PortableTables(written["counts"], written["sets"], blobs[written["columns"]]))
-    names, ids = written["names"], blobs[written["ids"]]
+    names = written["names"]
+    ids = blobs[written["ids"]]
     if len(names) != len(tables) or len(ids) != ID_BYTES * len(names):
         raise ProtocolError("the topics do not match their partition tables")
     without_id, internal, deleting = (set(written[key]) for key in ("without_id", "internal", "deleting"))
@@ -150,7 +151,8 @@ def decode_settings(written: Any) -> dict[str, TopicSettings]:
 
 def encode_sizes(sizes: Mapping[str, Mapping[int, int]], blobs: Blobs) -> Any:
     """Encode partition sizes, with the topics as a JSON list, and the indexes and byte counts as two blobs."""
-    indexes, values = array("i"), array("q")
+    indexes = array("i")
+    values = array("q")
     for topic_sizes in sizes.values():
         indexes.extend(topic_sizes)
         values.extend(topic_sizes.values())
@@ -168,10 +170,12 @@ def decode_sizes(written: Any, blobs: Sequence[bytes]) -> dict[str, dict[int, in
     Raises ProtocolError if its parts do not match.
     """
     first = written["blobs"]
-    indexes, values = from_little_endian("i", blobs[first]), from_little_endian("q", blobs[first + 1])
+    indexes = from_little_endian("i", blobs[first])
+    values = from_little_endian("q", blobs[first + 1])
     if not len(indexes) == len(values) == sum(written["counts"]):
         raise ProtocolError("the sizes do not match their partitions")
-    sizes, start = {}, 0
+    sizes = {}
+    start = 0
     for name, count in zip(written["names"], written["counts"], strict=True):
         sizes[name] = dict(zip(indexes[start : start + count], values[start : start + count], strict=True))
         start += count

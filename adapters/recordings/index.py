@@ -77,7 +77,8 @@ def build_index(buffer: Buffer, name: str) -> ChapterIndex:
     if last is None:
         raise ConfigError(f"{name} is a ktui recording, but contains no readable data")
     offset, header = last
-    end, ends_at = offset + FRAME_HEADER_BYTES + header.size, header.at
+    end = offset + FRAME_HEADER_BYTES + header.size
+    ends_at = header.at
     chapters: list[Chapter] = []
     found: tuple[int, FrameHeader] | None = last
     while found is not None:

@@ -123,12 +123,16 @@ def scan_segment(data: bytes, ends: set[int]) -> SegmentSpan:
 
     `ends` lists the end offsets whose append times are wanted.
     """
-    first_ms, last_ms, last_offset, marks = 0, 0, -1, dict[int, float]()
+    first_ms = 0
+    last_ms = 0
+    last_offset = -1
+    marks = dict[int, float]()
     for part in verified_parts(data, is_whole=True):
         if isinstance(part, RecordBatch):
             last_offset = part.last_offset
             if (at_ms := part.max_timestamp) > last_ms:
-                first_ms, last_ms = first_ms or at_ms, at_ms
+                first_ms = first_ms or at_ms
+                last_ms = at_ms
             if last_offset + 1 in ends:
                 marks[last_offset + 1] = last_ms / 1000
     return SegmentSpan(last_offset, first_ms / 1000, last_ms / 1000, marks)
@@ -248,12 +252,14 @@ class MetadataLogTape:
             yield self._record_corruption(start.offset, start.at, f"{start.checkpoint.path.name}: {damage}")
             return start.offset
         yield self._build_chapter_state(image, start)
-        at, offset = start.at, start.offset
+        at = start.at
+        offset = start.offset
         known_end = _end_offset_by_names(self._files)
         for segment in self._segments_from(offset):
             try:
                 for batch in iter_segment(read_file(segment.path), segment.base_offset, offset):
-                    at, offset = max(at, batch.timestamp_ms / 1000), batch.last_offset + 1
+                    at = max(at, batch.timestamp_ms / 1000)
+                    offset = batch.last_offset + 1
                     events = image.apply_batch(batch, seen_at=at)
                     if events:
                         yield EventsStep(at, events)

@@ -36,7 +36,8 @@ def unpack_payload(payload: bytes) -> tuple[Any, list[bytes]]:
         document = json.loads(payload[start : start + text_size])
     except (struct.error, ValueError) as error:
         raise ProtocolError(f"a frame cannot be read: {error}") from error
-    blobs, start = [], start + text_size
+    blobs = []
+    start = start + text_size
     for size in sizes:
         blobs.append(payload[start : start + size])
         start += size

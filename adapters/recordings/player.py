@@ -158,9 +158,11 @@ class Player:
         )
         for _ in range(most):
             if self._next is None:
-                self.at, self._known_problems = self.tape.ends_at, None
+                self.at = self.tape.ends_at
+                self._known_problems = None
                 return False
-            snapshot, problems = self.snapshot, self.shown.problems()
+            snapshot = self.snapshot
+            problems = self.shown.problems()
             self._play_next_step()
             is_same = self.snapshot is snapshot and self.shown.problems() is problems
             current = known if is_same else self._comparable_state().all_problems()
@@ -168,7 +170,8 @@ class Player:
                 self._stop_at_last_step()
                 return True
             known = current
-        self.at, self._known_problems = self._last_at, known
+        self.at = self._last_at
+        self._known_problems = known
         return None
 
     def go_to_first_broker(self) -> None:
@@ -231,7 +234,8 @@ class Player:
 
     def step_back(self) -> bool:
         """Go back to the previous significant change, and return whether there was one."""
-        end, window_s = self.at, SHORT_SEEK_S
+        end = self.at
+        window_s = SHORT_SEEK_S
         changed_at = self._find_last_change(end - window_s, end)
         while changed_at is None and end - window_s > self.tape.begins_at:
             window_s *= 2
@@ -246,11 +250,13 @@ class Player:
         or None.
         """
         self._start_at(self.tape.chapter_at(start))
-        before, changed_at = self._comparable_state(), None
+        before = self._comparable_state()
+        changed_at = None
         while self._next is not None and self._next.at < end:
             self._play_next_step()
             if (current := self._comparable_state()).differs(before):
-                before, changed_at = current, self._last_at
+                before = current
+                changed_at = self._last_at
         return changed_at
 
     def _comparable_state(self) -> _ComparableState:
@@ -263,7 +269,8 @@ class Player:
 
     def _stop_at_last_step(self) -> None:
         """Set the playback time to the last step that was played, and reset the problem search."""
-        self.at, self._known_problems = self._last_at, None
+        self.at = self._last_at
+        self._known_problems = None
 
     # Steps
 
@@ -273,20 +280,24 @@ class Player:
         Raises ProtocolError if no state can be read.
         """
         self._steps = self.tape.steps(chapter_at, in_full_at)
-        self._loss_reason, self._last_at, self.lacks_past = None, chapter_at, False
+        self._loss_reason = None
+        self._last_at = chapter_at
+        self.lacks_past = False
         self._next = next(self._steps, None)
         while self._next is not None and not isinstance(self._next, ChapterState):
             self._play_next_step()
         if self._next is None:
             raise ProtocolError(self.tape.damage or f"{self.tape.name} contains no readable data")
         self._play_next_step(is_first=True)
-        self.at, self._known_problems = self._last_at, None
+        self.at = self._last_at
+        self._known_problems = None
 
     def _play_next_step(self, *, is_first: bool = False) -> None:
         """Apply the next step to the replayed state, and read the step after it."""
         step = self._next
         assert step is not None
-        before_at, self._last_at = self._last_at, step.at
+        before_at = self._last_at
+        self._last_at = step.at
         match step:
             case ChapterState():
                 self._load_chapter_state(step, None if is_first else before_at)
@@ -300,7 +311,8 @@ class Player:
             case DerivedStep():
                 self._apply_derived(step)
             case HealthStep(pulse=pulse):
-                self.source_health, self._health_at = pulse, step.at
+                self.source_health = pulse
+                self._health_at = step.at
             case DataLossStep(sentence=sentence):
                 self._loss_reason = sentence
         self._flush_timeline()
@@ -348,8 +360,10 @@ class Player:
 
     def _load_side_state(self, opening: ChapterState) -> None:
         """Load the rates, connection health, groups, connectors and problems from a chapter's state."""
-        self._rates, self._rates_snapshot = opening.rates, None
-        self.source_health, self._health_at = opening.pulse, opening.at
+        self._rates = opening.rates
+        self._rates_snapshot = None
+        self.source_health = opening.pulse
+        self._health_at = opening.at
         self.shown = opening.shown
         self._report_connectors(opening.at)
 

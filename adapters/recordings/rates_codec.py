@@ -141,7 +141,9 @@ _HEADER_ENCODERS: Final[Mapping[str, Callable[[Any], Any]]] = {
 
 def _apply_header(state: RatesState, encoded: Any) -> None:
     """Update `state` with the fields that `_encode_header` encoded."""
-    state.at, state.clock, state.active_period_s = encoded["at"], encoded["clock"], encoded["period"]
+    state.at = encoded["at"]
+    state.clock = encoded["clock"]
+    state.active_period_s = encoded["period"]
     state.own = None if encoded["own"] is None else OwnTraffic(*encoded["own"])
     state.unmeasured = UnmeasuredPartitions(*encoded["unmeasured"]) if "unmeasured" in encoded else None
     if "shortened" in encoded:
@@ -246,14 +248,13 @@ def _encode_samples(frames: Sequence[RateFrame], blobs: Blobs) -> Any:
 
 def _decode_samples(encoded: Any, blobs: Sequence[bytes]) -> tuple[RateFrame, ...]:
     """Decode the output of `_encode_samples`. Raises ProtocolError if its parts do not match."""
-    sizes, timestamps, values = (
-        encoded[0],
-        _read_array(encoded[1], blobs, "d"),
-        _read_array(encoded[2], blobs),
-    )
+    sizes = encoded[0]
+    timestamps = _read_array(encoded[1], blobs, "d")
+    values = _read_array(encoded[2], blobs)
     if len(timestamps) != 2 * len(sizes) or len(values) != sum(sizes):
         raise ProtocolError("the rate timestamps do not match their values")
-    frames, start = [], 0
+    frames = []
+    start = 0
     for index, size in enumerate(sizes):
         frames.append(
             RateFrame(timestamps[2 * index], timestamps[2 * index + 1], values[start : start + size])
@@ -290,7 +291,8 @@ def _encode_history_delta(
 
 def _changed_slots(current: array[float], before: array[float]) -> set[int]:
     """Return the slots that are new or whose bits differ. Comparing bits makes two unknown (NaN) values equal."""
-    new, old = memoryview(current).cast("B").cast("I"), memoryview(before).cast("B").cast("I")
+    new = memoryview(current).cast("B").cast("I")
+    old = memoryview(before).cast("B").cast("I")
     if new == old:
         return set()
     common_length = min(len(new), len(old))
@@ -312,7 +314,8 @@ def _apply_history_delta(
     history.correct(SlotWipe(*note) if len(note) == 1 else SlotBackfill(*note) for note in encoded["notes"])
     blobs = _with_lower_bounds(encoded, blobs)
     slots_changed = from_little_endian("i", blobs[encoded["blobs"]])
-    values, shown = _read_array(encoded["values"], blobs), _read_array(encoded["shown"], blobs)
+    values = _read_array(encoded["values"], blobs)
+    shown = _read_array(encoded["shown"], blobs)
     if slots_changed and not 0 <= min(slots_changed) <= max(slots_changed) < encoded["size"]:
         raise ProtocolError("a rate refers to an unknown topic or broker")
     changed = zip(slots_changed, values, shown, strict=True)

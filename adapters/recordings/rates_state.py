@@ -62,7 +62,8 @@ class ReplayedHistory(Generic[K]):
             values.extend([nan] * (size - len(values)))
         self.shown = self.shown[:]
         for slot, value, displayed in changed:
-            self.now[slot], self.shown[slot] = value, displayed
+            self.now[slot] = value
+            self.shown[slot] = displayed
         limits = tier_limits(TIERS, size, room)
         for _ in self.frames.push(RateFrame(at, clock, self.now[:]), limits):
             pass

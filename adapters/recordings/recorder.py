@@ -53,12 +53,15 @@ class _ForwardClock:
     """
 
     def __init__(self, clock: Callable[[], float], steady: Callable[[], float], at: float) -> None:
-        self._clock, self._steady = clock, steady
-        self._at, self._steady_at = at, steady()
+        self._clock = clock
+        self._steady = steady
+        self._at = at
+        self._steady_at = steady()
 
     def __call__(self) -> float:
         """Return the wall-clock time, or advance by the monotonic clock while the wall clock is behind."""
-        now, steady_at = self._clock(), self._steady()
+        now = self._clock()
+        steady_at = self._steady()
         self._at = now if now >= self._at else self._at + steady_at - self._steady_at
         self._steady_at = steady_at
         return self._at
@@ -80,7 +83,9 @@ class Recorder:
         clock: Callable[[], float] = time.time,
         steady: Callable[[], float] = time.monotonic,
     ) -> None:
-        self._file, self._name, self._reducer = file, name, reducer
+        self._file = file
+        self._name = name
+        self._reducer = reducer
         self._clock = _ForwardClock(clock, steady, file.earlier_ends_at or 0.0)
         self._frames = (store.topics.frames, store.totals.slots.frames)
         for frames in self._frames:
@@ -110,7 +115,8 @@ class Recorder:
 
         They get the same timestamp as the events that produced the state.
         """
-        at, self._batch_at = self._batch_at or self._clock(), None
+        at = self._batch_at or self._clock()
+        self._batch_at = None
         delta = self._shown.encode_delta(picture, [] if self._needs_chapter else self._pending.blobs, at)
         if delta and not self._needs_chapter:
             self._pending.add_shown(at, delta)
@@ -147,7 +153,8 @@ class Recorder:
         """Return whether a new chapter is required, or the current one is old or large enough to end."""
         if self._needs_chapter or self._chapter_at is None or self._file.needs_chapter(now):
             return True
-        file, age_s = self._file, now - self._chapter_at
+        file = self._file
+        age_s = now - self._chapter_at
         steps_bytes = file.chapter_bytes - file.state_bytes
         is_long = steps_bytes > CHAPTER_STATES * file.state_bytes or steps_bytes > file.limit_bytes / 8
         max_age_s = SMALL_CHAPTER_S if file.state_bytes <= SMALL_STATE_BYTES else MAX_CHAPTER_S
@@ -164,7 +171,8 @@ class Recorder:
             self._name, __version__, reducer.checkpoint(), self._rates, health, self._shown
         )
         self._file.begin_chapter(now, payload, begins_anew=self._follows_gap)
-        self._chapter_at, self._chapters = now, self._chapters + 1
+        self._chapter_at = now
+        self._chapters = self._chapters + 1
         self._needs_chapter = self._follows_gap = False
         self._skimmer = Skimmer()
 
@@ -178,7 +186,8 @@ class Recorder:
 
     def _write_frame(self, now: float) -> None:
         """Write the buffered steps as one frame, and sync the file if that is due."""
-        pending, self._pending = self._pending, StepsWriter()
+        pending = self._pending
+        self._pending = StepsWriter()
         self._file.add(now, pending.payload(), is_routine=self._skimmer.is_routine(pending.steps))
         if now - self._synced_at >= SYNC_INTERVAL_S:
             self._synced_at = now

@@ -159,7 +159,8 @@ class Recording:
             except (ProtocolError, zlib.error) as error:
                 yield self._record_corruption(position, at, str(error))
                 return True
-            at, position = header.at, position + FRAME_HEADER_BYTES + header.size
+            at = header.at
+            position = position + FRAME_HEADER_BYTES + header.size
         yield from () if skimmer is None else skimmer.flush()
         return False
 

@@ -75,7 +75,8 @@ class ReplayFeed:
         That thread calls `on_picture` with each new cluster state, and `say` with messages about playback
         commands.
         """
-        self._on_state, self._notify = on_picture, say
+        self._on_state = on_picture
+        self._notify = say
         self._thread = threading.Thread(target=self._run, name="ktui-replay", daemon=True)
         self._thread.start()
 
@@ -280,7 +281,8 @@ class ReplayFeed:
 
     def _groups_with_consumers(self) -> GroupsSnapshot:
         """Return the recorded groups, with the consumer groups of the selected topic added."""
-        groups, topic = self._player.shown.groups(), self._selected_topic
+        groups = self._player.shown.groups()
+        topic = self._selected_topic
         if topic is None or groups is EMPTY_GROUPS:
             return groups
         if (groups, topic) != self._groups[:2]:
@@ -290,14 +292,17 @@ class ReplayFeed:
     def _publish(self) -> None:
         """Publish the cluster state if it or the playback status has changed."""
         self._update_status()
-        player, playing = self._player, self._playing
+        player = self._player
+        playing = self._playing
         self._silent_s = player.silent_s
-        snapshot, connectors = player.snapshot, player.shown.connectors()
+        snapshot = player.snapshot
+        connectors = player.shown.connectors()
         problems = player.shown.problems() or self._problems.check(snapshot, now=snapshot.taken_at)
         state = ClusterState(
             snapshot, player.rates(), self._groups_with_consumers(), player.timeline(), connectors, problems
         )
         header = (int(playing.at), replace(playing, at=0.0))
         if header != self._published_status or not state.is_same(self._published_state):
-            self._published_status, self._published_state = header, state
+            self._published_status = header
+            self._published_state = state
             self._on_state(precompute_totals(state))

@@ -41,7 +41,8 @@ class RecordingSession:
         self._recorder.picture(cluster.pictures.picture)
         self._pinned: TopicMap | None = None
         self._chooses_groups = chooses_groups
-        self._groups, self._wanted = EMPTY_GROUPS, NO_INTEREST
+        self._groups = EMPTY_GROUPS
+        self._wanted = NO_INTEREST
         file.announce(name)
 
     @property
@@ -109,7 +110,8 @@ class RecordingSession:
         state = self._cluster.pictures.picture
         if not self._chooses_groups or state.groups is self._groups:
             return
-        self._groups, wanted = state.groups, select_groups(state.groups, state.problems)
+        self._groups = state.groups
+        wanted = select_groups(state.groups, state.problems)
         if wanted != self._wanted:
             self._wanted = wanted
             self._cluster.groups.set_interest(wanted)
@@ -125,7 +127,9 @@ class RecordingSession:
         topics = self.snapshot.topics
         if topics is self._pinned:
             return
-        self._pinned, pinned, remaining = topics, list[str](), PINNED_PARTITIONS
+        pinned = list[str]()
+        self._pinned = topics
+        remaining = PINNED_PARTITIONS
         for topic in topics:
             remaining -= topic.partition_count
             if remaining < 0:

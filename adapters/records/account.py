@@ -256,7 +256,9 @@ def name_partitions(partitions: Sequence[int]) -> str:
 
 def _ending_gaps(view: _Read, others: Sequence[Gap]) -> list[Gap]:
     """Return the gap that the way the read has ended leaves, unless another gap already explains the end."""
-    topic, query, stopped = view.spec.topic, view.spec.query, view.stopped
+    topic = view.spec.topic
+    query = view.spec.query
+    stopped = view.stopped
     if stopped in (StopReason.DELETED, StopReason.FAILED):
         causes = {GapKind.TOPIC_DELETED, GapKind.FAILED}
         if not view.spec.follows:
@@ -307,7 +309,8 @@ def _partition_gaps(view: _Read) -> Iterator[Gap]:
 
 def _skipped_gaps(view: _Read, selected: Sequence[PartitionPosition]) -> Iterator[Gap]:
     """Yield the gaps of offsets that are blocked, deleted or corrupt."""
-    topic, counts = view.spec.topic, view.counts
+    topic = view.spec.topic
+    counts = view.counts
     unreadable = sum(place.offsets.unreadable for place in view.places)
     uncommitted = sum(place.held_back for place in selected if place.holds_only_uncommitted)
     blocked = counts.held_back - uncommitted
@@ -385,7 +388,8 @@ def _start_gaps(topic: str, selected: Sequence[PartitionPosition]) -> Iterator[G
         (GapKind.START_PAST_END, past_end, "is past the end of", "ends"),
     ):
         if places:
-            first, partitions = places[0], tuple(place.partition for place in places)
+            first = places[0]
+            partitions = tuple(place.partition for place in places)
             is_shared = all(place.missing_start == first.missing_start for place in places)
             offset = f"offset {first.missing_start}" if is_shared else "the start offset"
             log = f", which {edge} at offset {first.start}" if len(places) == 1 else ""

@@ -93,13 +93,15 @@ def _embedded(value: object) -> object:
 def _parse_struct(text: str) -> object:
     """Parse the output of `Struct.toString`, whose values are all text. Raises ValueError."""
     root: dict[str, Any] = {}
-    stack, at = [root], len(STRUCT)
+    stack = [root]
+    at = len(STRUCT)
     while stack:
         if text.startswith("}", at):
             stack.pop()
             at += 1
         elif field := _STRUCT_FIELD.match(text, at):
-            name, at = field[1].strip(), field.end()
+            name = field[1].strip()
+            at = field.end()
             stack[-1][name] = {} if field[2] else field[3]
             if field[2]:
                 stack.append(stack[-1][name])

@@ -169,7 +169,8 @@ def in_batches(records: Sequence[Record]) -> Iterator[MixedRecords]:
         if batch.size().longest * len(batch) <= _BATCH_BYTES:
             yield batch
             continue
-        ends, first = [0, *accumulate(lengths_of(batch.raws.values))], 0
+        ends = [0, *accumulate(lengths_of(batch.raws.values))]
+        first = 0
         while first < len(batch):
             stop = bisect_right(ends, ends[first] + _BATCH_BYTES, first + 2) - 1
             yield batch[first:stop]

@@ -229,7 +229,8 @@ class TailSnapshot:
 
 def _split_progress(topic: TailSnapshot) -> tuple[TailProgress, TailProgress]:
     """Return one topic's progress in the key's partition and in the others."""
-    whole, size = topic.progress, topic.progress.bytes or 0
+    whole = topic.progress
+    size = topic.progress.bytes or 0
     place = next((one for one in topic.places if one.partition == topic.evidence.partition), None)
     if place is None or place.start is None or place.position is None or place.end is None:
         return whole, TailProgress()

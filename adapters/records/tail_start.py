@@ -99,7 +99,8 @@ def parse_start(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Start:
             return LATEST
         case "earliest" | "beginning":
             return EARLIEST
-    back, offset = _LAST_N_PATTERN.fullmatch(text.strip()), _OFFSET_PATTERN.fullmatch(text.strip())
+    back = _LAST_N_PATTERN.fullmatch(text.strip())
+    offset = _OFFSET_PATTERN.fullmatch(text.strip())
     if back is not None:
         return LastRecords(int(back[1]))
     if offset is not None:

@@ -52,7 +52,8 @@ class BlockingTransactions:
         ]
         scan = await scan_offsets(pool, compacted, timeout_s=timeout_s)
         await follow_leaders(self._client, scan)
-        self._held, self._scanned_at = scan.held, time.monotonic()
+        self._held = scan.held
+        self._scanned_at = time.monotonic()
         self._record_errors(scan)
 
     async def find(self, cluster: ClusterFacts, brokers: Collection[int]) -> None:
@@ -107,7 +108,8 @@ class BlockingTransactions:
 
     def _is_large(self, cluster: ClusterFacts, key: TopicPartition) -> bool:
         """Return whether the records behind the last stable offset fill at least one segment."""
-        facts, index = self._topics[key[0]], key[1]
+        facts = self._topics[key[0]]
+        index = key[1]
         if facts.config is None or index not in facts.starts:
             return False
         size = facts.leader_bytes(cluster.sizes, index) or 0

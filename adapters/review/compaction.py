@@ -70,7 +70,8 @@ def _find_stalled_cleaner(facts: TopicFacts, sizes: DiskSizes, config: LogConfig
             and size - least > _EXCESS_SEGMENTS * config.segment_bytes
         }
         if larger:
-            excess[index], smallest[index] = larger, least
+            excess[index] = larger
+            smallest[index] = least
     if not excess:
         return
     footprint = Footprint({index: sum(larger.values()) for index, larger in excess.items()}, True)

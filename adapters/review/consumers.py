@@ -142,7 +142,8 @@ async def read_traffic(
     Zero bytes out is recorded only if every broker exports its topics' counters.
     """
     faults: list[ReadFailure] = []
-    bytes_in, bytes_out = Counter[str](), Counter[str]()
+    bytes_in = Counter[str]()
+    bytes_out = Counter[str]()
     exporting: set[int] = set()
 
     async def read_broker(broker: int) -> None:

@@ -12,7 +12,8 @@ from ktui.adapters.review.model import Finding, FindingKind, Replication
 
 def find_no_spare_replica(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
     """Yield a finding if min ISR requires every replica. A topic with a single replica is on the problem list."""
-    config, factor = facts.config, facts.topic.replication_factor
+    config = facts.config
+    factor = facts.topic.replication_factor
     if (
         len(facts.topic.moving) < facts.topic.partition_count  # Otherwise, the factor is only inferred.
         and config is not None

@@ -126,15 +126,20 @@ class TopicFacts:
 
     def share_from(self, index: int, offset: int) -> float:
         """Return the share of a partition's offsets that are at or after `offset`."""
-        start, end = self.starts[index], self.ends[index]
+        start = self.starts[index]
+        end = self.ends[index]
         return min(max((end - offset) / (end - start), 0.0), 1.0)
 
     def footprint(self, sizes: DiskSizes, indexes: Iterable[int] | None = None) -> Footprint:
         """Return the size of all replicas of these partitions, or of the whole topic."""
-        name, replicas, by_broker = self.name, column(self.topic.table, Column.REPLICAS), sizes.replicas
-        by_partition, is_complete = {}, len(replicas) > 0
+        name = self.name
+        replicas = column(self.topic.table, Column.REPLICAS)
+        by_broker = sizes.replicas
+        by_partition = {}
+        is_complete = len(replicas) > 0
         for index in range(len(replicas)) if indexes is None else indexes:
-            brokers, total = lookup_replicas(replicas[index]), 0
+            brokers = lookup_replicas(replicas[index])
+            total = 0
             is_complete = is_complete and bool(brokers)
             for broker in brokers:
                 try:

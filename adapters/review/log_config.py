@@ -43,7 +43,8 @@ def parse_log_config(texts: Mapping[str, str]) -> LogConfig | None:
     if settings.is_compacted is None:
         return None
     try:
-        retention_ms, retention_bytes = int(texts["retention.ms"]), int(texts["retention.bytes"])
+        retention_ms = int(texts["retention.ms"])
+        retention_bytes = int(texts["retention.bytes"])
         return LogConfig(
             is_compacted=settings.is_compacted,
             retention_ms=retention_ms if settings.has_retention and retention_ms >= 0 else None,

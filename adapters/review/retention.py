@@ -71,7 +71,9 @@ def partitions_to_date(facts: TopicFacts, cluster: ClusterFacts) -> list[int]:
         return []
     if config.segment_ms > config.retention_ms and not facts.is_managed:
         return list(facts.ends)
-    name, leaders, size_of = facts.name, column(facts.topic.table, Column.LEADER), cluster.sizes.of_replica
+    name = facts.name
+    leaders = column(facts.topic.table, Column.LEADER)
+    size_of = cluster.sizes.of_replica
     return [
         index for index in facts.ends if (size_of(leaders[index], name, index) or 0) >= _MIN_STOPPED_BYTES
     ]
@@ -181,12 +183,14 @@ def _find_size_limit(facts: TopicFacts, sizes: DiskSizes, config: LogConfig) -> 
     if config.segment_bytes > limit and largest > 2 * limit:
         by_leader = {index: facts.leader_bytes(sizes, index) or 0 for index in facts.starts}
         shares = {index: 1 - limit / size for index, size in by_leader.items() if size > limit}
-        footprint, evidence = facts.partial_footprint(sizes, shares), SizeLimit(largest, worst_case, None)
+        footprint = facts.partial_footprint(sizes, shares)
+        evidence = SizeLimit(largest, worst_case, None)
         yield Finding(facts.name, FindingKind.RETENTION_BYTES, footprint, evidence, config, footprint.largest)
     elif config.retention_ms is None and not config.is_compacted:
         capacity = _capacity_bytes(sizes)
         if capacity is not None and worst_case > capacity:
-            footprint, evidence = facts.footprint(sizes), SizeLimit(largest, worst_case, capacity)
+            footprint = facts.footprint(sizes)
+            evidence = SizeLimit(largest, worst_case, capacity)
             yield Finding(
                 facts.name, FindingKind.RETENTION_BYTES, footprint, evidence, config, is_reclaimable=False
             )

@@ -189,7 +189,9 @@ class TopicReviewer:
         for name, facts in self._topics.items():
             if facts.error is not None:
                 continue
-            total, before, grew_at_ms = sum(facts.ends.values()), earlier.get(name), None
+            total = sum(facts.ends.values())
+            before = earlier.get(name)
+            grew_at_ms = None
             if before is not None and before.topic_id == facts.topic.id and total >= before.total:
                 grew_at_ms = cluster.now_ms if total > before.total else before.grew_at_ms
             facts.has_grown = grew_at_ms is not None and cluster.now_ms - grew_at_ms < cluster.idle_ms

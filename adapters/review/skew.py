@@ -20,7 +20,8 @@ SHORT_WINDOW_MS: Final = 5 * MINUTE_MS
 
 def may_be_skewed(facts: TopicFacts, cluster: ClusterFacts) -> bool:
     """Return whether the last hour leaves a suspicion that the other windows must confirm."""
-    recent, count = facts.windows[HOUR_MS], facts.topic.partition_count
+    recent = facts.windows[HOUR_MS]
+    count = facts.topic.partition_count
     if facts.is_managed or count < 2:
         return False
     written = sum(facts.ends[index] - record.offset for index, record in recent.items())

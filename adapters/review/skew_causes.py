@@ -31,7 +31,8 @@ async def with_skew_causes(
             sample_keys,
         )
 
-        skew, topic = skews[index], topics.get(findings[index].topic)
+        skew = skews[index]
+        topic = topics.get(findings[index].topic)
         assert topic is not None
         try:
             _reject_masked_keys(target, topic.name)

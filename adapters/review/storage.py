@@ -42,7 +42,8 @@ async def read_sizes(client: KafkaClient, brokers: Sequence[int]) -> tuple[DiskS
         try:
             responses[broker] = await client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
         except AdapterError as error:
-            reason, kind = str(error), error.kind
+            reason = str(error)
+            kind = error.kind
         else:
             kind = FailureKind.OTHER
             reason = ", ".join(f"{d.path}: {d.error}" for d in responses[broker].directories if d.error)

@@ -83,12 +83,14 @@ def _assess_running_nodes(
     responding = up if responsive is None else up.intersection(responsive)
     survey = StopSurvey(stop_of, responding, margin)
     survey.scan(snapshot.topics)
-    harms, has_lists = survey.reasons(), survey.has_replica_lists
+    harms = survey.reasons()
+    has_lists = survey.has_replica_lists
     cluster_checks = check_cluster(snapshot, controllers, responding, evidence)
     unlisted = brokers_in(snapshot, NodeCondition.NO_LISTENER)
     silent = (up - responding) | unlisted
     for node, stop in stop_of.items():
-        checks, node_harms = dict(cluster_checks), _with_silent(harms.get(node, ()), silent)
+        checks = dict(cluster_checks)
+        node_harms = _with_silent(harms.get(node, ()), silent)
         checked: set[Precondition] = set()
         if snapshot.broker(node) is not None:
             checks |= check_broker(

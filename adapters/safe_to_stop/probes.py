@@ -150,7 +150,9 @@ class StopProbes:
             return unverified_blocks(
                 MissingEvidence.TOPICS, str(error), is_permanent=isinstance(error, _PERMANENT_ERRORS)
             )
-        self._listed, self._listed_at, self._listing_result = brokers, time.time(), VERIFIED
+        self._listed = brokers
+        self._listed_at = time.time()
+        self._listing_result = VERIFIED
         if hidden:
             detail = hidden_topics_message(len(hidden), is_any=bool(visible))
             self._listing_result = unverified_blocks(MissingEvidence.TOPICS, detail, is_permanent=True)

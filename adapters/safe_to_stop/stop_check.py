@@ -148,11 +148,13 @@ class StopCheck:
 
         It checks twice if there is no recent successful check. Raises NoResponseError if no broker responds.
         """
-        before, self._last = self._last, None
+        before = self._last
+        self._last = None
         age_s = time.time() - self._last_at
         if before is None or not 0 <= age_s <= MAX_CHECK_AGE_S:
             self._gaps = None
-            before, age_s = await self._check_once(), 0.0
+            before = await self._check_once()
+            age_s = 0.0
         await asyncio.sleep(max(0.0, RECHECK_DELAY_S - age_s))
         self._last = await self._check_once()
         self._last_at = time.time()
@@ -194,18 +196,19 @@ class StopCheck:
             return assessment
         eligible = await fetch_eligible_replicas(self._pool, assessment, self._timeout_s)
         assessment = await asyncio.to_thread(with_eligible, assessment, eligible, responding)
-        before, self._gaps = (
-            self._gaps,
-            await measure_replica_gaps(self._pool, snapshot, assessment, self._timeout_s),
-        )
+        before = self._gaps
+        self._gaps = await measure_replica_gaps(self._pool, snapshot, assessment, self._timeout_s)
         return await asyncio.to_thread(with_catch_up_estimates, assessment, before, self._gaps)
 
     async def _read_agreed_metadata(self) -> tuple[ClusterSnapshot, frozenset[int], Collection[str]]:
         """Return the snapshot with the ISRs that all brokers agree on, the brokers that responded, and their topics."""
-        snapshot, consensus, decoder = self._snapshot(), IsrConsensus(), MetadataDecoder()
+        snapshot = self._snapshot()
+        consensus = IsrConsensus()
+        decoder = MetadataDecoder()
         client = KafkaClient(self._pool, timeout_s=self._timeout_s, is_urgent=True)
         all_topics = partial(fetch_metadata, topics=None)
-        semaphore, decoder_lock = asyncio.Semaphore(MAX_CONCURRENT_METADATA), asyncio.Lock()
+        semaphore = asyncio.Semaphore(MAX_CONCURRENT_METADATA)
+        decoder_lock = asyncio.Lock()
 
         async def ask(broker: int) -> bool:
             async with semaphore:

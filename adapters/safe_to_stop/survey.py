@@ -58,7 +58,8 @@ class PartitionReplicas:
 
     def after_stopping(self, stopped: frozenset[int], margin: int) -> PartitionAfterStop:
         """Return the partition's condition after stopping these running brokers, each of which holds a replica."""
-        remaining_isr, others = self.in_sync - stopped, self.replicas - stopped
+        remaining_isr = self.in_sync - stopped
+        others = self.replicas - stopped
         harm = self._find_harm(stopped, remaining_isr, others, margin)
         is_one_left = len(remaining_isr) == 1 and len(self.replicas) > 1
         has_none_to_spare = self.needed is not None and len(remaining_isr) == self.needed > 1
@@ -70,7 +71,9 @@ class PartitionReplicas:
         self, stopped: frozenset[int], remaining_isr: frozenset[int], others: frozenset[int], margin: int
     ) -> PartitionHarm | None:
         """Return the worst harm that the stop does to the partition, or None if it is harmless."""
-        total, needed, lagging = len(self.replicas), self.needed, others - remaining_isr
+        total = len(self.replicas)
+        needed = self.needed
+        lagging = others - remaining_isr
         is_in_sync = not stopped.isdisjoint(self.in_sync)
         if not remaining_isr and is_in_sync:
             return PartitionHarm(ReasonKind.OFFLINE, total == 1, lagging)

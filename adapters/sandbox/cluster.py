@@ -471,7 +471,8 @@ def _startup_stages(nodes: Sequence[Node]) -> list[list[Node]]:
     A broker that starts during the first controller elections may get stuck on a former leader. Brokers do wait
     for a ZooKeeper server that is still starting, so those start together.
     """
-    first, last = (Role.CONTROLLER,), (Role.CONNECT,)
+    first = (Role.CONTROLLER,)
+    last = (Role.CONNECT,)
     between = tuple(role for role in Role if role not in (*first, *last))
     stages = ([node for node in nodes if node.role in roles] for roles in (first, between, last))
     return [stage for stage in stages if stage]
@@ -479,7 +480,8 @@ def _startup_stages(nodes: Sequence[Node]) -> list[list[Node]]:
 
 def _lacks_quorum(state: SandboxState, starting: Sequence[Node]) -> bool:
     """Return whether the KRaft controllers have no majority, even with the nodes that are starting."""
-    names, working = {node.name for node in starting}, (NodeState.RUNNING, NodeState.SLOW)
+    names = {node.name for node in starting}
+    working = (NodeState.RUNNING, NodeState.SLOW)
     votes = sum(node.name in names or _inspect_node(node).state in working for node in state.voters)
     return 2 * votes <= len(state.voters)
 

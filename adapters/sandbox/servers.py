@@ -61,7 +61,8 @@ class StartedServer:
 
 def start(runtime: Runtime, data_dir: Path, node: Node) -> StartedServer:
     """Launch the server of a node that has no process, without waiting until it is ready."""
-    log, temporary = log_file(data_dir, node), node_temp_dir(data_dir, node)
+    log = log_file(data_dir, node)
+    temporary = node_temp_dir(data_dir, node)
     log.parent.mkdir(parents=True, exist_ok=True)
     shutil.rmtree(temporary, ignore_errors=True)
     temporary.mkdir(parents=True)

@@ -43,7 +43,8 @@ class _SchemaResolver:
 
     def obstacles(self, reader: Any, writer: Any, path: str) -> Iterator[tuple[str, str]]:
         """Yield the path and problem of each incompatibility between a reader type and a writer type."""
-        reader, writer = _resolve_type(reader, self._reader_types), _resolve_type(writer, self._writer_types)
+        reader = _resolve_type(reader, self._reader_types)
+        writer = _resolve_type(writer, self._writer_types)
         if isinstance(writer, list):
             for branch in writer:
                 yield from self.obstacles(reader, branch, branch_path(writer, branch, path))

@@ -137,7 +137,8 @@ def _avro_reason(registry: SubjectRegistry, level: str, old: SchemaVersion, new:
     return None.
     """
     try:
-        old_schema, new_schema = parse_commented_json(old.text), parse_commented_json(new.text)
+        old_schema = parse_commented_json(old.text)
+        new_schema = parse_commented_json(new.text)
         old_references, new_references = (
             list(_referenced_schemas(registry, version.uses)) for version in (old, new)
         )

@@ -44,7 +44,9 @@ async def look_up_schemas(target: ConnectionConfig, topic: str) -> TopicSchemas:
     """Look up the topic's subjects in the target's registry, if it has one. A schema file takes a subject's place."""
     if not (url := target.schema_registry):
         return TopicSchemas()
-    found, shown_url, failure = [], "", ""
+    found = []
+    shown_url = ""
+    failure = ""
     try:
         registry = RegistryClient(url, _LOOKUP_TIMEOUT_S, target.via, target.registry_trust(url))
         shown_url = registry.url

@@ -146,7 +146,8 @@ class SubjectCache:
 
     def _visible_requests(self) -> Iterator[_Request]:
         """Yield a request for each visible subject, the selected version, and each unresolved schema ID."""
-        registry, visible = self._registry, self._visible
+        registry = self._registry
+        visible = self._visible
         first = () if visible.selected is None else (visible.selected,)
         for name in dict.fromkeys((*first, *visible.names)):
             yield _Request(self.subjects, name, partial(registry.subject, name, self._global_level))
@@ -178,7 +179,8 @@ class SubjectCache:
     async def _fetch_names(self) -> None:
         """Fetch the subject list and the global compatibility level, recording an error if the list fails."""
         try:
-            self.names, self.error = await call_registry(self._registry.names), None
+            self.names = await call_registry(self._registry.names)
+            self.error = None
         except AdapterError as error:
             if self.error is None:
                 self.failing_since = self._wall()

@@ -231,7 +231,8 @@ class SubjectRegistry:
             description, f"{_subject_path(name)}/versions/{number or 'latest'}"
         )
         try:
-            number, kind = int(response["version"]), str(response.get("schemaType") or "AVRO")
+            number = int(response["version"])
+            kind = str(response.get("schemaType") or "AVRO")
             extras = {part: response[part] for part in _EXTRA_FIELDS if response.get(part)}
             return SchemaVersion(
                 name,
@@ -421,7 +422,8 @@ class SubjectRegistry:
                 return self._versions_in_topic_context(schema, topic, names)
         kind = "guids" if isinstance(schema, UUID) else "ids"
         response = self._client.request_object(f"schema {schema}", f"/schemas/{kind}/{schema}")
-        text, references = str(response.get("schema")), _parse_references(response)
+        text = str(response.get("schema"))
+        references = _parse_references(response)
         found = (
             (name, self.find(name, text, str(response.get("schemaType") or "AVRO"), references))
             for name in names

@@ -29,10 +29,12 @@ class BrokerChangeDetector:
 
     def update(self, source: SourceName, brokers: Mapping[int, Broker]) -> list[BrokerTransition]:
         """Store a new broker list and return the changes since the previous list. The first list yields none."""
-        before, self._brokers = self._brokers, brokers
+        before = self._brokers
+        self._brokers = brokers
         self._seen.update(brokers)
         if source is not self.source:
-            is_first, self.source = self.source is None, source
+            is_first = self.source is None
+            self.source = source
             self._epochs.clear()
             self._addresses.clear()
             steps = [] if is_first else list(_liveness_changes(before, brokers))
@@ -63,7 +65,8 @@ class BrokerChangeDetector:
                 yield (EventKind.BROKER_LEFT, previous.id, BrokerState.MISSING, None)
             return
         known_epoch = self._epochs.get(current.id)
-        known_address, address = self._addresses.get(current.id), f"{current.host}:{current.port}"
+        known_address = self._addresses.get(current.id)
+        address = f"{current.host}:{current.port}"
         was_present = previous is not None and previous.state is not BrokerState.MISSING
         if known_epoch is not None and current.epoch is not None and known_epoch != current.epoch:
             yield (
@@ -94,7 +97,8 @@ def _liveness_changes(
     before: Mapping[int, Broker], brokers: Mapping[int, Broker]
 ) -> Iterator[BrokerTransition]:
     """Yield the brokers that went down or came up, which is all that is comparable between two sources."""
-    previously_up, currently_up = _up_broker_ids(before), _up_broker_ids(brokers)
+    previously_up = _up_broker_ids(before)
+    currently_up = _up_broker_ids(brokers)
     for broker in sorted(previously_up - currently_up):
         yield (EventKind.BROKER_LEFT, broker, BrokerState.MISSING, None)
     for broker in sorted(currently_up - previously_up):

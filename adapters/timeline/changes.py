@@ -72,7 +72,9 @@ class ChangeBlock:
     def entry(self, index: int) -> TimelineEntry:
         """Build the timeline entry for one row."""
         kind = KINDS[self.kind[index]]
-        before, after, extra = self.before[index], self.after[index], self.extra[index]
+        before = self.before[index]
+        after = self.after[index]
+        extra = self.extra[index]
         partition = self.partition[index]
         return TimelineEntry(
             kind,

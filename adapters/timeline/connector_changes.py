@@ -46,7 +46,8 @@ class ConnectorChangeDetector:
 
     def update(self, connectors: Iterable[Connector]) -> Iterator[ConnectorTransition]:
         """Yield the failures and recoveries since the previous poll. The first poll yields none."""
-        previous, seen = self._failed, {connector.key: connector for connector in connectors}
+        previous = self._failed
+        seen = {connector.key: connector for connector in connectors}
         current = {
             name: _failure_causes(connector, (previous or {}).get(name, {}))
             for name, connector in seen.items()

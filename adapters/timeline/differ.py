@@ -164,12 +164,14 @@ class TopicDiffer:
         `rows` holds the changed rows if the source already knows them.
         """
         if rows is None:
-            old_count, new_count = count_partitions(old.table), count_partitions(new.table)
+            old_count = count_partitions(old.table)
+            new_count = count_partitions(new.table)
             if new_count > old_count:
                 self._add_row(NO_CAUSES, EventKind.PARTITIONS_ADDED, new, -1, old_count, new_count)
             self._compare_replicas(old, new, min(old_count, new_count), moving)
             rows = differing_rows(old.table, new.table)
-        name, names = new.name, self._names
+        name = new.name
+        names = self._names
         number = len(names)
         names.append(name)
         unclean = self._add_flagged(old, new) if name in self._flagged else set()
@@ -198,7 +200,8 @@ class TopicDiffer:
 
     def _compare_replicas(self, old: Topic, new: Topic, shared: int, moving: Collection[int]) -> None:
         """Record replica list changes in the first `shared` partitions, which may indicate finished reassignments."""
-        was, now = column(old.table, Column.REPLICAS), column(new.table, Column.REPLICAS)
+        was = column(old.table, Column.REPLICAS)
+        now = column(new.table, Column.REPLICAS)
         epochs = column(old.table, Column.LEADER_EPOCH)
         if was == now:
             return
@@ -219,7 +222,8 @@ class TopicDiffer:
 
     def _add_unclean(self, kind: EventKind, old: Topic, new: Topic, index: int) -> None:
         """Add the row of an unclean election, and remember the election if it may have lost records."""
-        before, after = partition_at(old.table, index), partition_at(new.table, index)
+        before = partition_at(old.table, index)
+        after = partition_at(new.table, index)
         self._builder_for(_UNCLEAN).add(
             kind, new.name, index, before.leader, after.leader, after.leader_epoch
         )

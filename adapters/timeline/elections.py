@@ -57,7 +57,8 @@ class ElectionTracker:
 
     def judge(self, old: Topic, new: Topic, index: int) -> EventKind | None:
         """Classify an election whose winner was not in the previous ISR. Returns None if it was probably clean."""
-        before, after = partition_at(old.table, index), partition_at(new.table, index)
+        before = partition_at(old.table, index)
+        after = partition_at(new.table, index)
         clean, is_complete = self._clean_leaders(old.name, before)
         if not clean or after.leader in clean or after.leader_epoch <= before.leader_epoch:
             return None

@@ -145,7 +145,8 @@ class TimelineFeed(ReducerObserver):
 
     def identity(self, stamp: Stamp, before: ClusterSnapshot, after: ClusterSnapshot) -> None:
         """Forward a metadata version change reported by brokers, unless the metadata log reports it as a feature."""
-        was, now = before.metadata_version, after.metadata_version
+        was = before.metadata_version
+        now = after.metadata_version
         owner = self.held.topics_owner(self.held.loaded)
         if was and now and was != now and owner not in self._config_sources:
             self.timeline.metadata_version_changed(stamp, was, now)

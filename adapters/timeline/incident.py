@@ -90,7 +90,8 @@ class Incident:
         ]
         count = self.size - sum(item.part.size for item in retained)
         if count:
-            self.held, self.size = retained, self.size - count
+            self.size = self.size - count
+            self.held = retained
             self.byte_count = _INCIDENT_BYTES + sum(item.part.byte_count for item in retained)
             self.dropped += count
             self.frozen = None

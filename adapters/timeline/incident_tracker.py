@@ -160,7 +160,8 @@ class IncidentTracker:
     def open(self, entry: TimelineEntry, group: str) -> None:
         """Report an entry as the start of an incident that stays open until `close`."""
         incident = self.add(entry, group)
-        incident.head, incident.is_open = incident.held[0], True
+        incident.head = incident.held[0]
+        incident.is_open = True
         incident.frozen = None
 
     def close(self, entry: TimelineEntry, group: str) -> None:
@@ -171,7 +172,8 @@ class IncidentTracker:
             return
         item = IncidentItem(entry, is_own=True)
         self._add_item(incident, item)
-        incident.is_open, incident.healed_at = False, entry.at
+        incident.is_open = False
+        incident.healed_at = entry.at
         self._report(incident, item)
 
     def is_open(self, group: str) -> bool:
@@ -181,7 +183,8 @@ class IncidentTracker:
 
     def append_to_open(self, entry: TimelineEntry, group: str) -> None:
         """Report an independent entry as part of the group's open incident."""
-        incident, item = self._latest_by_group[group], IncidentItem(entry, is_own=True)
+        incident = self._latest_by_group[group]
+        item = IncidentItem(entry, is_own=True)
         self._add_item(incident, item)
         self._report(incident, item)
 
@@ -205,12 +208,14 @@ class IncidentTracker:
 
     def add_broker_event(self, entry: TimelineEntry, state: BrokerState) -> None:
         """Record that a broker went down or came back, and attribute recent changes to it. `state` is its new state."""
-        broker, at = entry.broker, entry.stamp.seen_at
+        broker = entry.broker
+        at = entry.stamp.seen_at
         assert broker is not None
         incident = self._brokers.get(broker)
         if incident is None or not incident.is_away or not self.store.contains(incident):
             if incident is not None:
-                incident.is_open, incident.frozen = False, None
+                incident.is_open = False
+                incident.frozen = None
                 self.store.put(incident)
             incident = self._brokers[broker] = self._create_incident(BROKER)
             incident.is_open = True
@@ -233,7 +238,8 @@ class IncidentTracker:
         if incident is None or incident.head is None or not incident.is_away:
             return
         if failed_at < (incident.failed_at or incident.head.part.at) and self.store.contains(incident):
-            incident.failed_at, incident.frozen = failed_at, None
+            incident.failed_at = failed_at
+            incident.frozen = None
             self.store.put(incident)
 
     def set_missing(self, broker: int, *, is_missing: bool) -> None:
@@ -245,7 +251,8 @@ class IncidentTracker:
             and incident.is_missing != is_missing
             and self.store.contains(incident)
         ):
-            incident.is_missing, incident.frozen = is_missing, None
+            incident.is_missing = is_missing
+            incident.frozen = None
             self.store.put(incident)
 
     def _attribute_to_broker(
@@ -315,7 +322,9 @@ class IncidentTracker:
             if incident.is_open and not incident.is_away:
                 share = shares.get(broker)
                 if share is None or share.in_sync >= share.replicas:
-                    incident.is_open, incident.healed_at, incident.frozen = False, incident.last_at, None
+                    incident.is_open = False
+                    incident.healed_at = incident.last_at
+                    incident.frozen = None
                     self.store.put(incident)
 
     def end_brokers(self, brokers: Iterable[int]) -> None:
@@ -327,7 +336,8 @@ class IncidentTracker:
 
     def _close_unhealed(self, incident: Incident) -> None:
         """Close an incident without marking it as healed."""
-        incident.is_open, incident.frozen = False, None
+        incident.is_open = False
+        incident.frozen = None
         if self.store.contains(incident):
             self.store.put(incident)
 
@@ -428,12 +438,15 @@ class IncidentTracker:
             self._reassignments = {
                 name: other for name, other in self._reassignments.items() if other.is_open
             }
-            incident.head, incident.is_open = incident.head or item, True
+            incident.head = incident.head or item
+            incident.is_open = True
             self._reassignments.update(dict.fromkeys(changes.topics, incident))
         self._add_item(incident, item)
         self._report(incident, item)
         if incident.is_open and _remaining_reassignments(incident) <= 0:
-            incident.is_open, incident.healed_at, incident.frozen = False, changes.at, None
+            incident.is_open = False
+            incident.healed_at = changes.at
+            incident.frozen = None
 
     def end_reassignments(self, gone: Mapping[str, int]) -> None:
         """End the reassignments of deleted topics. `gone` maps each topic to its number of reassigning partitions."""

@@ -47,7 +47,8 @@ def isr_transitions(before: int, after: int) -> tuple[PartitionTransition, ...]:
 
     The shrink comes first. The order of the replicas is ignored.
     """
-    old_isr, new_isr = lookup_replicas(before), lookup_replicas(after)
+    old_isr = lookup_replicas(before)
+    new_isr = lookup_replicas(after)
     left = tuple(sorted(set(old_isr) - set(new_isr)))
     joined = tuple(sorted(set(new_isr) - set(old_isr)))
     if not left and not joined:

@@ -37,7 +37,8 @@ class ReassignmentDetector:
 
     def transitions(self, old: Topic, new: Topic) -> Iterator[ReassignmentTransition]:
         """Yield the reassignments that started or finished between two states of a topic."""
-        previous, current = set(old.moving), set(new.moving)
+        previous = set(old.moving)
+        current = set(new.moving)
         for index in sorted(current - previous):
             yield self._transition(EventKind.REASSIGNMENT_STARTED, old, new, index)
         for index in sorted(previous - current):

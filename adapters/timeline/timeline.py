@@ -79,10 +79,8 @@ class Timeline:
 
     def clear(self, since: float) -> None:
         """Discard all events, and restart the timeline at `since` with the current state as the baseline."""
-        listeners, self._incidents = (
-            self._incidents.listeners,
-            IncidentTracker(self._clock, self._limit_bytes),
-        )
+        listeners = self._incidents.listeners
+        self._incidents = IncidentTracker(self._clock, self._limit_bytes)
         self._incidents.listeners = listeners
         if self.is_watching:
             self._incidents.store.begin(since)
@@ -132,7 +130,8 @@ class Timeline:
         differ = TopicDiffer(stamp, self._reassignments, unclean, self.elections)
         for pair in self._screen.iterate(pairs):
             differ.add_topic(pair)
-        replaced_at, self._replaced_at = self._replaced_at, None
+        replaced_at = self._replaced_at
+        self._replaced_at = None
         if replaced_at is not None and stamp.seen_at - replaced_at <= _FIRST_READ_S:
             self._incidents.end_reassignments(differ.gone_moving)
             return  # Nobody has deleted the other cluster's topics.
@@ -195,7 +194,8 @@ class Timeline:
 
     def controller_changed(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
         """Record a controller move, or the loss or recovery of the quorum, as reported by the best source."""
-        since, self._leaderless_since = self._leaderless_since, None
+        since = self._leaderless_since
+        self._leaderless_since = None
         for kind, before, after, detail in self._controller.update(controller, is_absent=is_absent):
             entry = TimelineEntry(kind, stamp, before=before, after=after, detail=detail)
             if kind is EventKind.QUORUM_LOST:
@@ -211,7 +211,8 @@ class Timeline:
 
     def quorum_observed(self, stamp: Stamp, quorum: Quorum) -> None:
         """Record the voters that were added or removed since the leader last reported the quorum."""
-        before, self._quorum = self._quorum, quorum
+        before = self._quorum
+        self._quorum = quorum
         for entry in voter_changes(stamp, before or quorum, quorum):
             self._incidents.add(entry, "voters")
 
@@ -239,7 +240,8 @@ class Timeline:
         if before is None or before == after or topic in self._new_topics:
             self._new_topics.discard(topic)
             return
-        previous, current = _settings_as_configs(before), _settings_as_configs(after)
+        previous = _settings_as_configs(before)
+        current = _settings_as_configs(after)
         changed = {
             name: value
             for name, value in current.items()
@@ -359,11 +361,14 @@ class TopicChangeDetector:
             self._topics = after
             return pairs
         if self.source is None:
-            self.source, self._topics = owner, after
+            self.source = owner
+            self._topics = after
             return ()
         if owner is not self.source and not may_take_over:
             return ()
-        previous, self.source, self._topics = self._topics, owner, after
+        previous = self._topics
+        self.source = owner
+        self._topics = after
         pairs = list(_diff_topics(chain(self._unlisted, previous), after))
         if owner is not SourceName.POLL:
             self._unlisted = ()

@@ -31,7 +31,8 @@ class _SummedValues:
         return len(self._members)
 
     def __getitem__(self, slot: int) -> float:
-        source, size = self._source, len(self._source)
+        source = self._source
+        size = len(self._source)
         # A later slot belongs to a topic that had no traffic at the time of the frame.
         values = [source[member] for member in self._members[slot] if member < size]
         total = sum(values)
@@ -59,7 +60,8 @@ class GroupHistory:
 
     def snapshot(self, rates: RatesSnapshot, current: Mapping[str, float | None]) -> RatesSnapshot:
         """Return rates whose keys are the groups' labels. `current` has each group's `total_rate`."""
-        members, known = list(self._members.values()), self._frames
+        members = list(self._members.values())
+        known = self._frames
         self._frames = {
             id(frame): known.get(id(frame))
             or (frame, frame._replace(values=cast("array[float]", _SummedValues(frame.values, members))))
@@ -117,7 +119,9 @@ def sum_periods(histories: Sequence[Sequence[Period]]) -> list[Period]:
         steps[end] -= rate
         openings[start] += 1
         openings[end] -= 1
-    summed, total, covering = [], 0.0, 0
+    summed = []
+    total = 0.0
+    covering = 0
     for start, end in pairwise(sorted(steps)):
         total += steps[start]
         covering += openings[start]

@@ -59,7 +59,8 @@ def _next_words(names: Sequence[str], group: PrefixRange) -> Iterator[PrefixRang
 
 def _needs_another_word(names: Sequence[str], group: PrefixRange, words: int) -> bool:
     label, start, end, _ = group
-    count, members = end - start, names[start:end]
+    count = end - start
+    members = names[start:end]
     if not label.endswith("."):
         # `team-` is only a part of `team-x.`, and `web_` of `web_clickstream_`.
         if 2 * sum(_DOTTED_REST.match(name, len(label)) is not None for name in members) > count:

@@ -86,6 +86,8 @@ def total_size(names: Iterable[str], sizes: Mapping[str, int]) -> float | None:
 
 def total_rate(names: Sequence[str], rates: RatesSnapshot) -> float | None:
     """Return the topics' messages per second."""
-    slots, quiet, rate_of = rates.topics.slots, rates.quiet, rates.with_lower_bounds.per_s
+    slots = rates.topics.slots
+    quiet = rates.quiet
+    rate_of = rates.with_lower_bounds.per_s
     # Most topics have never had traffic, and need no call.
     return sum_known([0.0 if name in quiet and name not in slots else rate_of(name) for name in names])

@@ -98,7 +98,8 @@ class MirrorScan:
         # Imported lazily, because the record decoders are slow to load and most clusters have no such topic.
         from ktui.adapters.mirror.logs import read_compacted
 
-        sources, name = self._sources, internal.name
+        sources = self._sources
+        name = internal.name
         limit = _MAX_QUICK_RECORDS if sources.is_quick else _MAX_RECORDS
         try:
             log = await sources.once(
@@ -122,7 +123,8 @@ class MirrorScan:
         by_topic: defaultdict[str, list[LogEntry[Any]]] = defaultdict(list)
         for entry in log.entries:
             by_topic[entry.value.topic].append(entry)
-        alias, evidence = internal.alias, f"{internal.log} in {internal.name}"
+        alias = internal.alias
+        evidence = f"{internal.log} in {internal.name}"
         for topic, entries in by_topic.items():
             if internal.log is MirrorLog.SYNCS:
                 progress = _progress(entries, is_complete=log.is_complete)

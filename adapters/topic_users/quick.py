@@ -41,9 +41,9 @@ async def find_topic_users(
     search.groups.saves_round_trips = is_distant
     brokers = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
     if all_names is None and len(brokers) > _MAX_COMMAND_BROKERS:
-        brokers, search.groups.omission = (
-            [],
-            f"too many brokers for a quick check; use {suggest('group', 'list', '--lag')}",
+        brokers = []
+        search.groups.omission = (
+            f"too many brokers for a quick check; use {suggest('group', 'list', '--lag')}"
         )
     groups_s = target.timeout_s if all_names is None else None  # A command's exit code depends on the groups.
     await search.run(brokers, within_s=_TIMEOUT_SHARE * target.timeout_s, groups_s=groups_s)

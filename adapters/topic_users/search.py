@@ -168,7 +168,8 @@ class UserSearch:
             aliases = {internal.alias for internal in map(parse_mirror_topic, names) if internal}
         except NotSupportedError:
             await self.groups.is_done.wait()
-            names, aliases = [], set(self._mirror_groups())
+            aliases = set(self._mirror_groups())
+            names = []
             # The groups reveal only the flows into this cluster, so a flow out of it can still be missed.
             reason = "the server cannot list topics by prefix; plans and the console check it"
             self._gaps.append(Gap(Check.MIRROR_MAKER, reason, is_permanent=True))

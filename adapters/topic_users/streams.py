@@ -98,7 +98,8 @@ def _classic_owner(topic: str, scan: GroupScan) -> TopicUser | None:
 
 
 def _consumer(scan: GroupScan, name: str, use: GroupUse, topic_names: Collection[str]) -> TopicUser:
-    group, report = scan.listings[name], scan.reports[name]
+    group = scan.listings[name]
+    report = scan.reports[name]
     evidence = "assigned members" if use.has_members else "committed offsets"
     is_running = None if report.seen is None else use.has_members
     user = TopicUser(UserKind.CONSUMER_GROUP, Role.CONSUMER, name, evidence, is_running=is_running)

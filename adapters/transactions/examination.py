@@ -39,9 +39,11 @@ async def examine(
     """
     found: list[PartitionTransaction] = []
     producers: list[PartitionProducer] = []
-    remaining, silent = list(held), dict[int, AdapterError]()
+    remaining = list(held)
+    silent = dict[int, AdapterError]()
     while remaining:
-        chunk, remaining = remaining[:_PARTITIONS_PER_ROUND], remaining[_PARTITIONS_PER_ROUND:]
+        chunk = remaining[:_PARTITIONS_PER_ROUND]
+        remaining = remaining[_PARTITIONS_PER_ROUND:]
         # Otherwise a leader that hangs would cost one timeout in every round.
         skipped = {key: silent[leaders.leader(key)] for key in chunk if leaders.leader(key) in silent}
         wanted = [key for key in chunk if key not in skipped]
@@ -58,7 +60,8 @@ async def examine(
     diagnosis = await diagnose(coordinator_links(client, brokers), producers)
     for entry in producers:
         if (verdict := diagnosis.verdicts.get(entry.key)) is not None:
-            offsets, start = held[entry.topic, entry.partition], entry.producer.open_since_offset or 0
+            offsets = held[entry.topic, entry.partition]
+            start = entry.producer.open_since_offset or 0
             # Retention raises the last stable offset to the log start offset, but does not end the transaction.
             held_back = max(0, offsets.end - max(start, offsets.stable))
             transaction = diagnosis.transactions.get(entry.producer.id)

@@ -136,7 +136,8 @@ class TransactionPoller:
             found += await listed_by_coordinators(self._client, brokers, offsets.unread)
         found += self._carry_over(offsets.unread, {transaction.topic_partition for transaction in found})
         keeps_failing = offsets.has_failed_again(self._offsets)
-        self._held, self._offsets = held, offsets
+        self._held = held
+        self._offsets = offsets
         return TransactionsSnapshot(
             tuple(sorted((_with_age(transaction, held) for transaction in found), key=_seriousness)),
             now,
@@ -151,7 +152,8 @@ class TransactionPoller:
     ) -> Iterator[tuple[TopicPartition, _Held]]:
         """Yield each held partition with its history. A partition that could not be read keeps its last state."""
         for key, held in offsets.held.items():
-            topic, before = snapshot.topics.get(key[0]), self._held.get(key)
+            topic = snapshot.topics.get(key[0])
+            before = self._held.get(key)
             topic_id = None if topic is None else topic.id
             if before is not None and (before.topic_id, before.offsets.stable) == (topic_id, held.stable):
                 yield key, before._replace(offsets=held, is_stalled=True)
@@ -181,10 +183,8 @@ class TransactionPoller:
                 key for key in keys if held[key].is_stalled or held[key].predates_scans or key in doubtful
             ]
             suspects.sort(key=lambda key: (held[key].since, -held[key].offsets.size))
-            keys, reason = (
-                suspects[:MAX_SUSPECTS],
-                f"only {MAX_SUSPECTS:,} partitions are examined in the background",
-            )
+            keys = suspects[:MAX_SUSPECTS]
+            reason = f"only {MAX_SUSPECTS:,} partitions are examined in the background"
             found += (unexamined(key, held[key].offsets, reason) for key in suspects[MAX_SUSPECTS:])
         leaders = LeaderMap(filter(None, map(snapshot.topics.get, {topic for topic, _ in keys})))
         found += await examine(self._client, brokers, {key: held[key].offsets for key in keys}, leaders)

@@ -44,20 +44,26 @@ class TransactionProblems:
                 if (problem := _transaction_problem(transaction, scan.scanned_at or 0.0)) is not None:
                     found.setdefault(transaction.topic_partition, problem)
             problems = [problem for problem in found.values() if not limits.ignores(problem)]
-            self._scan, self._problems = scan, _with_overflow(problems)
+            self._problems = _with_overflow(problems)
+            self._scan = scan
         return self._problems
 
 
 def _transaction_problem(transaction: PartitionTransaction, now: float) -> Problem | None:
     """Return the problem that a transaction causes, or None if it is live or may still end normally."""
-    groups, since = transaction.groups or (), transaction.first_seen
+    groups = transaction.groups or ()
+    since = transaction.first_seen
     if transaction.status is TransactionStatus.HANGING:
-        kind, severity, step = ProblemKind.HANGING_TRANSACTION, Severity.RED, SuggestedAction.ABORT
+        kind = ProblemKind.HANGING_TRANSACTION
+        severity = Severity.RED
+        step = SuggestedAction.ABORT
         reason = None
     elif (
         transaction.status is not TransactionStatus.LIVE and since is not None and now - since >= LATE_AFTER_S
     ):
-        kind, severity, step = ProblemKind.LATE_TRANSACTION, Severity.AMBER, SuggestedAction.LOOK
+        kind = ProblemKind.LATE_TRANSACTION
+        severity = Severity.AMBER
+        step = SuggestedAction.LOOK
         reason = transaction.verdict.reason or _COMPLETING_REASON
     else:
         return None

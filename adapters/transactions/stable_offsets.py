@@ -100,7 +100,8 @@ async def scan_offsets(pool: LinkPool, topics: Iterable[Topic], *, timeout_s: fl
 
     Each leader gets exactly two requests, however many partitions it leads, and none is retried.
     """
-    scan, decoding = OffsetScan(), asyncio.Lock()
+    scan = OffsetScan()
+    decoding = asyncio.Lock()
 
     async def scan_leader(leader: int, led: _LedPartitions) -> None:
         try:
@@ -195,12 +196,15 @@ def _compare(scan: OffsetScan, led: _LedPartitions, ends: EndOffsets, stable: En
                 scan.held[name, ends.rows.indexes[row]] = HeldRange(stable.offsets[row], ends.offsets[row])
             yield
         return
-    end_rows, stable_rows = (yield from _rows_by_topic(ends)), (yield from _rows_by_topic(stable))
+    end_rows = yield from _rows_by_topic(ends)
+    stable_rows = yield from _rows_by_topic(stable)
     pace = StepTimer()
     for name, indexes in led:
-        topic_ends, topic_stable = end_rows.get(name, {}), stable_rows.get(name, {})
+        topic_ends = end_rows.get(name, {})
+        topic_stable = stable_rows.get(name, {})
         for index in indexes:
-            end_row, stable_row = topic_ends.get(index), topic_stable.get(index)
+            end_row = topic_ends.get(index)
+            stable_row = topic_stable.get(index)
             if end_row is None or stable_row is None:
                 scan.unread[name, index] = _OMITTED_REASON
             elif code := ends.rows.errors[end_row] or stable.rows.errors[stable_row]:

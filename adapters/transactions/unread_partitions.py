@@ -55,7 +55,8 @@ class UnreadPartitions(MutableMapping[TopicPartition, str]):
 
     def overlaps(self, other: UnreadPartitions, *, ignoring: Collection[str]) -> bool:
         """Return whether a partition is unread in both mappings, each time for a reason that is not ignored."""
-        ours, theirs = self._codes_except(ignoring), other._codes_except(ignoring)
+        ours = self._codes_except(ignoring)
+        theirs = other._codes_except(ignoring)
         return bool(ours and theirs) and any(
             code in ours and other_code in theirs
             for topic, codes in self._by_topic.items()

@@ -71,7 +71,8 @@ class LoginGate:
         try:
             result = attempt()
         except CredentialsRejectedError as refusal:
-            self._is_proven, self._refusal = False, refusal
+            self._is_proven = False
+            self._refusal = refusal
             self.tries.record_rejection()
             raise refusal.told() from None
         self._is_proven = True

@@ -44,7 +44,8 @@ def _parse_proxy_url(scheme: str, text: str) -> Tunnel:
     proxy_class, default_port = _PROXIES[scheme]
     try:
         parts = urllib.parse.urlsplit(text)
-        host, port = parts.hostname, parts.port or default_port
+        host = parts.hostname
+        port = parts.port or default_port
     except ValueError:
         host = None
     if not host or parts.path.strip("/") or parts.query or parts.fragment:

@@ -266,7 +266,8 @@ class SshTunnel(Tunnel):
         self._master: SshConnection | None = None
         self._clock = clock
         self._login_backoff = LoginBackoff(clock)
-        self._failure, self._failure_kind = "", FailureKind.TUNNEL
+        self._failure = ""
+        self._failure_kind = FailureKind.TUNNEL
         self._failures = 0
         self._next_at = 0.0
         self._may_use_askpass = True

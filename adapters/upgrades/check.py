@@ -100,7 +100,8 @@ class UpgradeCheck:
 
     async def _is_migration_running(self, facts: UpgradeFacts) -> bool | None:
         """Have the controller validate the current `metadata.version`, which it refuses during a migration."""
-        levels, timeout_s = {METADATA_VERSION: facts.finalized[METADATA_VERSION]}, self._config.timeout_s
+        levels = {METADATA_VERSION: facts.finalized[METADATA_VERSION]}
+        timeout_s = self._config.timeout_s
         validate = partial(update_features, levels=levels, validate_only=True, timeout_s=timeout_s)
         describe = partial(describe_cluster, include_operations=True)
         try:

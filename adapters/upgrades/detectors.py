@@ -353,7 +353,8 @@ def metadata_version_too_old(facts: UpgradeFacts, _: Release) -> Iterator[Match]
 
 
 def token_keys_not_renamed(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
-    old, new = "delegation.token.master.key", "delegation.token.secret.key"
+    old = "delegation.token.master.key"
+    new = "delegation.token.secret.key"
     for node in facts.nodes:
         if _has_source(node, old, ConfigSource.STATIC) and not _has_source(node, new, ConfigSource.STATIC):
             yield _node_match(node, f"sets only {old}")

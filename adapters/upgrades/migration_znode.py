@@ -13,7 +13,8 @@ from ktui.adapters.zookeeper.decode import MIGRATION, parse_integer, parse_json_
 
 def znode_fault(facts: UpgradeFacts) -> str | None:
     """Describe what is wrong with `/migration`, or return None if nothing is known to be."""
-    data, key = facts.migration_znode, "kraft_metadata_epoch"
+    data = facts.migration_znode
+    key = "kraft_metadata_epoch"
     if data is None or len(facts.zookeeper_brokers) < len(facts.brokers):  # A KRaft broker proves the copy.
         return None
     try:

@@ -171,7 +171,8 @@ class NodeReader:
 
     async def _read_controller(self, controller: int | None, address: Address) -> Node | None:
         """Return a controller with its configs if they are readable, or None if it does not respond."""
-        is_named, node = address in self._named, None
+        is_named = address in self._named
+        node = None
         try:
             async with nullcontext() if is_named else network_timeout(CONTROLLER_TIMEOUT_S):
                 versions = await self._controller_client.on_broker(ApiKey.API_VERSIONS, address, api_versions)

@@ -36,7 +36,8 @@ _GAPS: Final[Mapping[Evidence, tuple[str, str]]] = {
 def applicable_rules(facts: UpgradeFacts, target: Release) -> list[tuple[Rule, Step | None]]:
     """Return the rules for the remaining route, each with the first step that it precedes, if any."""
     known = min(target, NEWEST)
-    steps, oldest = remaining_steps(facts, known), facts.oldest_release
+    steps = remaining_steps(facts, known)
+    oldest = facts.oldest_release
     return [
         (rule, next((step for step in steps if step in rule.steps), None))
         for rule in RULES
@@ -52,7 +53,8 @@ def build_report(facts: UpgradeFacts, target: Release, format_command: FormatCom
     """
     if facts.zookeeper_brokers and target < BRIDGE:
         raise ConfigError(f"A cluster that uses ZooKeeper can only be checked for Kafka {BRIDGE} or later.")
-    known, rules = min(target, NEWEST), applicable_rules(facts, target)
+    known = min(target, NEWEST)
+    rules = applicable_rules(facts, target)
     findings = [
         Finding(
             id=rule.id,
@@ -71,7 +73,8 @@ def build_report(facts: UpgradeFacts, target: Release, format_command: FormatCom
         *_gap_findings(facts, [rule for rule, _ in rules]),
         *_unknown_release_findings(facts, target),
     ]
-    severities, steps = list(FindingSeverity), [None, *Step]
+    severities = list(FindingSeverity)
+    steps = [None, *Step]
     findings.sort(key=lambda finding: (severities.index(finding.severity), steps.index(finding.step)))
     return UpgradeReport(target, remaining_steps(facts, known), tuple(findings), facts)
 

@@ -22,7 +22,9 @@ from ktui.adapters.upgrades.findings import FindingSeverity, Rule
 from ktui.adapters.upgrades.levels import BRIDGE, Release
 from ktui.adapters.upgrades.route import Step
 
-_BLOCKER, _WARNING, _MANUAL = FindingSeverity.BLOCKER, FindingSeverity.WARNING, FindingSeverity.MANUAL
+_BLOCKER = FindingSeverity.BLOCKER
+_WARNING = FindingSeverity.WARNING
+_MANUAL = FindingSeverity.MANUAL
 _BEFORE_START: Final = (Step.START_MIGRATION,)
 _BEFORE_COPY: Final = (Step.START_MIGRATION, Step.COPY_METADATA)
 _WHILE_MIGRATING: Final = (*_BEFORE_COPY, Step.MIGRATE_BROKERS)

@@ -33,12 +33,14 @@ class ActiveGroups:
             memory.read(FILE, lambda stored: decode_ledger(stored, _clock_offset_s())) or ActivityLedger()
         )
         self._saved: object = None if self.ledger.records else {}
-        self._saved_at, self._saved_revision = -inf, self.ledger.revision
+        self._saved_at = -inf
+        self._saved_revision = self.ledger.revision
 
     async def run(self, picture: Callable[[], ClusterState]) -> None:
         """Save the ledger whenever that is due, until cancelled."""
         while True:
-            newest, now = picture(), time.time()
+            newest = picture()
+            now = time.time()
             if self._is_due(now):
                 self._follow(newest.groups, newest.snapshot, now)
                 await asyncio.to_thread(self._save, await run_steps(self._encode(now)))
@@ -56,7 +58,8 @@ class ActiveGroups:
         return self.ledger.revision != self._saved_revision or not 0 <= now - self._saved_at < SAVE_INTERVAL_S
 
     def _encode(self, now: float) -> Steps[dict[str, object]]:
-        self._saved_at, self._saved_revision = now, self.ledger.revision
+        self._saved_at = now
+        self._saved_revision = self.ledger.revision
         return encode_ledger(self.ledger, now, _clock_offset_s())
 
     def _save(self, document: object) -> None:

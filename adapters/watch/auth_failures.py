@@ -69,7 +69,8 @@ class AuthFailureStore:
         """Record a rejection and schedule the next attempt. `least_s` is the backoff that the connections
         already apply.
         """
-        count, salt = 0 if (failures := self.failures_for(login)) is None else failures.count, os.urandom(16)
+        count = 0 if (failures := self.failures_for(login)) is None else failures.count
+        salt = os.urandom(16)
         wait_s = max(least_s, _backoff_s(count))
         self._save(AuthFailures(count + 1, now + wait_s, reason, salt, _fingerprint(login, salt)))
 
@@ -101,7 +102,9 @@ class AuthFailureStore:
 
     def _save(self, failures: AuthFailures | None) -> None:
         """Replace the recorded failures, in memory and on disk."""
-        self._failures, self._is_counted_ahead, self._was_suspended = failures, False, False
+        self._failures = failures
+        self._is_counted_ahead = False
+        self._was_suspended = False
         self._store.write(self._file, failures and _failures_to_json(failures))
 
 
@@ -126,7 +129,8 @@ class ConnectAuthTracker:
     def sync(self, now: float) -> None:
         """Save any authentication failure or success at the worker since the last call."""
         tries = self._turns.tries
-        before, self._count = self._count, tries.refusals
+        before = self._count
+        self._count = tries.refusals
         if self._count > before:
             self._failure_store.record_failure(self._login, HTTPStatus.UNAUTHORIZED.phrase, tries.wait_s, now)
         elif self._count < before:
@@ -190,8 +194,6 @@ def _failures_to_json(failures: AuthFailures) -> object:
 def _failures_from_json(document: Any) -> AuthFailures | None:
     if document is None:
         return None
-    next_at, salt = (
-        inf if document["next_at"] is None else float(document["next_at"]),
-        bytes.fromhex(document["salt"]),
-    )
+    next_at = inf if document["next_at"] is None else float(document["next_at"])
+    salt = bytes.fromhex(document["salt"])
     return AuthFailures(int(document["count"]), next_at, str(document["reason"]), salt, document["mark"])

@@ -19,7 +19,8 @@ class WatchRecorder:
     """
 
     def __init__(self, parent: Path, name: str, keeping: RecordingRetention) -> None:
-        self._name, self._keeping = name, keeping
+        self._name = name
+        self._keeping = keeping
         self.path = cluster_directory(parent, name)
         RecordingDirectory(self.path, keeping).close()
         self.failure: str | None = None

@@ -33,10 +33,12 @@ class ReplacementDetector:
 
     def update(self, cluster_id: str | None, now: float) -> str | None:
         """Record the current cluster ID, and return a message if it has just changed."""
-        before, message = self._identity, None
+        before = self._identity
+        message = None
         if cluster_id is not None and (before is None or before.cluster_id != cluster_id):
             self._identity = _Identity(cluster_id, None if before is None else before.cluster_id, now)
-            self._is_saved, message = False, None if before is None else _describe(self._identity)
+            message = None if before is None else _describe(self._identity)
+            self._is_saved = False
         if not self._is_saved and self._identity is not None:
             self._is_saved = self._store.write(FILE, self._identity._asdict())
         return message

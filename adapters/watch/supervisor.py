@@ -112,7 +112,8 @@ class ClusterSupervisor:
     @property
     def unavailable_reason(self) -> str | None:
         """Return the reason why there is no current cluster state, or None if the state is current."""
-        cluster, state = self._cluster, self.picture
+        cluster = self._cluster
+        state = self.picture
         if (access_error := self.access_error) is not None or cluster is None:
             return access_error or NO_RESPONSE_YET
         if LATEST_CHANGES in state.problems.not_known:
@@ -192,7 +193,8 @@ class ClusterSupervisor:
     def _open_cluster(self) -> LiveCluster:
         """Load the settings and create the cluster's sources without starting them."""
         self._file_versions = {}
-        target, publisher = self._open_target(), StatePublisher(is_beside=True)
+        target = self._open_target()
+        publisher = StatePublisher(is_beside=True)
         files = (target.command_config, target.controller_command_config, target.server_config)
         self._file_versions = {file: _file_version(file) for file in files if file}
         return make_cluster(
@@ -212,7 +214,9 @@ class ClusterSupervisor:
             ConnectAuthTracker(self._store, address, credentials, time.time())
             for address, credentials in with_logins
         ]
-        self._cluster, wait_s, is_connected = cluster, 0.0, False
+        self._cluster = cluster
+        wait_s = 0.0
+        is_connected = False
         try:
             async with asyncio.TaskGroup() as tasks:
                 sources = tasks.create_task(cluster.run(with_groups=True, with_connectors=True))
@@ -230,7 +234,8 @@ class ClusterSupervisor:
                 sources.cancel()
                 edit.cancel()
         finally:
-            self._last_access_error, self._cluster = self.access_error, None
+            self._last_access_error = self.access_error
+            self._cluster = None
             await cluster.close()
 
     def _track_authentication(self, cluster: LiveCluster, before_s: float) -> float:
@@ -238,7 +243,8 @@ class ClusterSupervisor:
 
         A backoff that is longer than `before_s` indicates a new failure.
         """
-        wait_s, error = cluster.login_wait_s(), cluster.poll.last_error()
+        wait_s = cluster.login_wait_s()
+        error = cluster.poll.last_error()
         if wait_s > before_s:
             reason = str(error or cluster.pool.login_rejection or "authentication failed")
             self._auth_failures.record_failure(_cluster_credentials(cluster), reason, wait_s, time.time())

@@ -179,7 +179,8 @@ class ClusterWatcher:
 
         After a minute without a response from the cluster, the page has only the watcher's own metrics.
         """
-        exporter, health = self._exporter, self._health
+        exporter = self._exporter
+        health = self._health
         is_fresh = exporter is not None and (
             health.is_up or time.time() - (health.looked_at or 0.0) < STALE_GRACE_S
         )
@@ -218,7 +219,8 @@ class ClusterWatcher:
 
     def tick(self, now: float) -> None:
         """Evaluate the latest cluster state once, and update the alerts, health history and health metrics."""
-        state, unavailable_reason = self.sight.picture, self.sight.unavailable_reason
+        state = self.sight.picture
+        unavailable_reason = self.sight.unavailable_reason
         if unavailable_reason is not None:
             self._unavailable_at = time.monotonic()
         watched_s = time.monotonic() - self._unavailable_at
@@ -255,7 +257,8 @@ class ClusterWatcher:
         """Report a change of the cluster ID, and yield its sighting while it is recent."""
         if (message := self._replacement.update(state.snapshot.cluster_id, now)) is not None:
             self.orders.say(message)
-        sighting, limits = self._replacement.sighting(now), self.sight.limits
+        sighting = self._replacement.sighting(now)
+        limits = self.sight.limits
         if sighting is not None and not (
             limits.ignores_key(sighting.kind) or limits.ignores_key(sighting.key)
         ):
@@ -263,7 +266,8 @@ class ClusterWatcher:
 
     def _resolve_ignored(self, now: float) -> list[Alert]:
         """Resolve the alerts that fired before their problem was added to `ignore`."""
-        before, self._limits = self._limits, self.sight.limits
+        before = self._limits
+        self._limits = self.sight.limits
         return [] if before == self._limits else self._tracker.resolve_ignored(self._limits.ignores_key, now)
 
     def _current_observations(
@@ -294,7 +298,8 @@ class ClusterWatcher:
 
     def _save_receipts(self) -> None:
         """Append new deliveries to the journal. Rewriting the alert state for each one would take quadratic time."""
-        receipts, self._tracker.receipts = self._tracker.receipts, []
+        receipts = self._tracker.receipts
+        self._tracker.receipts = []
         if receipts and not self._store.append(RECEIPTS_JOURNAL, receipts):
             # the next tick saves them with the alerts, or reports why it cannot
             self._tracker.is_changed = True
@@ -335,7 +340,8 @@ class ClusterWatcher:
 
     def _update_health(self, state: ClusterState, unavailable_reason: str | None, now: float) -> None:
         """Update the watcher's health metrics, and report when outages and write failures begin or end."""
-        recording, is_up = self.orders.recording, unavailable_reason is None
+        recording = self.orders.recording
+        is_up = unavailable_reason is None
         failures = {"memory": self._store.failure, **({"recording": recording.failure} if recording else {})}
         self._health = WatcherHealth(
             is_up=is_up,
@@ -354,7 +360,8 @@ class ClusterWatcher:
 
     def _report_transition(self, component: str, problem: str | None, recovery_message: str) -> None:
         """Print a message once when a problem begins and once when it ends, even if its text changes in between."""
-        before, self._reported[component] = self._reported.get(component), problem
+        before = self._reported.get(component)
+        self._reported[component] = problem
         if problem is None and before is not None:
             self.orders.say(recovery_message)
         elif problem is not None and problem != before and (before is None or before is NO_RESPONSE_YET):

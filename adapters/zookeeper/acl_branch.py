@@ -66,7 +66,8 @@ class AclBranch(Branch):
         if before == after:
             return []
         zxid = node.mzxid if node.mzxid >= 0 else None
-        added, removed = sorted(after - before), sorted(before - after)
+        added = sorted(after - before)
+        removed = sorted(before - after)
         return [AclsChanged(zookeeper_stamp(node.written_at, zxid), added, removed)]
 
 
@@ -93,7 +94,8 @@ def _format_acls(data: bytes, path: str, resource: str) -> Iterable[str]:
             raise UnreadableNodeError(f"{path} contains an invalid ACL")
         permission = _to_upper_snake_case(_acl_field(acl, "permissionType"))
         operation = _to_upper_snake_case(_acl_field(acl, "operation"))
-        principal, host = _acl_field(acl, "principal"), _acl_field(acl, "host")
+        principal = _acl_field(acl, "principal")
+        host = _acl_field(acl, "host")
         yield f"{principal} {permission} {operation} on {resource} from {host}"
 
 

@@ -65,11 +65,13 @@ class BranchFollower:
             self._wake.clear()
             try:
                 await self._read_pending(session)
-                reason, kind = self._failure_reason(), None
+                reason = self._failure_reason()
+                kind = None
             except NoResponseError:
                 raise
             except AdapterError as error:
-                reason, kind = str(error), error.kind
+                reason = str(error)
+                kind = error.kind
             self._report.set_fault(self._branch.what, reason, kind=kind)
             try:
                 async with asyncio.timeout(None if self._has_tree_watch else FULL_READ_INTERVAL_S):
@@ -89,7 +91,8 @@ class BranchFollower:
         if self._must_read_all:
             self._must_read_all = False
             await self._read_all(session)
-        changed, self._changed = list(self._changed), {}
+        changed = list(self._changed)
+        self._changed = {}
         await self._read_paths(session, changed)
 
     async def _read_all(self, session: ZkSession) -> None:

@@ -120,7 +120,8 @@ async def _read_cluster(session: ZkSession, ensemble: Ensemble, protocol: str) -
     if ids is None:
         reason = f"no Kafka cluster found ({BROKER_IDS} does not exist); check the chroot"
         raise ZooKeeperConnectError(str(ensemble), ConnectStep.PROTOCOL, reason, FailureKind.OTHER)
-    node, controller = await session.get(CLUSTER_ID), await session.get(CONTROLLER)
+    node = await session.get(CLUSTER_ID)
+    controller = await session.get(CONTROLLER)
     broker_ids = sorted(int(broker) for broker in ids if broker.isdecimal())
     nodes = decode_nodes(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in broker_ids]))
     addresses: list[Address] = []

@@ -36,7 +36,8 @@ class FeatureBranch(Branch):
 
     def update(self, path: str, node: ZNode) -> list[ClusterEvent]:
         """Store the feature levels, and return an event for any that changed. A removed feature has level 0."""
-        before, after = self._levels, dict[str, int]()
+        before = self._levels
+        after = dict[str, int]()
         if node.error != NO_NODE:
             feature = parse_feature_node(node.data)
             after = dict(feature.levels) if feature.is_enabled else {}

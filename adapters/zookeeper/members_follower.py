@@ -112,11 +112,13 @@ class MembersFollower:
         """Run one reader, and set or clear the named fault. NoResponseError propagates."""
         reason: str | None
         try:
-            reason, kind = await read(session), None
+            reason = await read(session)
+            kind = None
         except NoResponseError:
             raise
         except AdapterError as error:
-            reason, kind = str(error), error.kind
+            reason = str(error)
+            kind = error.kind
         self._report.set_fault(fault_name, reason, kind=kind)
 
     # -- brokers ----------------------------------------------------------------------------------------
@@ -131,7 +133,8 @@ class MembersFollower:
             )
         ids = sorted(int(name) for name in names if name.isdecimal())
         nodes = decode_nodes(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in ids]))
-        previous, unreadable = self._nodes or {}, dict[str, str]()
+        previous = self._nodes or {}
+        unreadable = dict[str, str]()
         current: dict[int, BrokerNode] = {}
         for broker, node in zip(ids, nodes, strict=True):
             if node.error == NO_NODE:
@@ -149,7 +152,8 @@ class MembersFollower:
 
     def _update_brokers(self, current: dict[int, BrokerNode]) -> None:
         """Store the broker registrations, and report them if they changed."""
-        previous, self._nodes = self._nodes, current
+        previous = self._nodes
+        self._nodes = current
         if current == previous:
             return
         if not current:
@@ -178,12 +182,10 @@ class MembersFollower:
             epoch = await session.get(CONTROLLER_EPOCH)
             if _node_version(before) == _node_version(epoch):
                 break
-        previous, self._controller = (
-            self._controller,
-            (
-                parse_controller(node.data) if node else None,
-                parse_controller_epoch(epoch.data) if epoch else None,
-            ),
+        previous = self._controller
+        self._controller = (
+            parse_controller(node.data) if node else None,
+            parse_controller_epoch(epoch.data) if epoch else None,
         )
         self._controller_stamp = (node.written_at, node.mzxid) if node else (None, None)
         self._report_controller()

@@ -98,7 +98,8 @@ def _advertised_endpoints(document: Mapping[str, object], path: str) -> tuple[Ad
     if isinstance(listeners, list):
         protocol_map = document.get("listener_security_protocol_map")
         return tuple(_parse_listeners(listeners, protocol_map if isinstance(protocol_map, dict) else {}))
-    host, port = document.get("host"), document.get("port")
+    host = document.get("host")
+    port = document.get("port")
     if not isinstance(host, str) or port is None:
         return ()
     return (AdvertisedEndpoint("PLAINTEXT", "PLAINTEXT", host, parse_integer(port, path, "port")),)

@@ -21,7 +21,8 @@ async def sort_incrementally(names: list[str]) -> list[str]:
         await asyncio.sleep(0)
     if len(slices) < 2:
         return slices[0] if slices else []
-    merged, ordered = merge(*slices), list[str]()
+    merged = merge(*slices)
+    ordered = list[str]()
     while batch := list(islice(merged, SORT_BATCH_SIZE)):
         ordered += batch
         await asyncio.sleep(0)

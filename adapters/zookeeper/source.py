@@ -181,7 +181,8 @@ class ZooKeeperSource:
         topics = TopicsFollower(
             self._report, self._period_s, lambda: self._mark_part_loaded("topics"), members.wait_until_current
         )
-        topics.visible, self._topics = self._visible_topics, topics
+        self._topics = topics
+        topics.visible = self._visible_topics
         branches = (ConfigBranch(), AclBranch(), FeatureBranch())
         branch_followers = (BranchFollower(self._report, branch, topics.whole) for branch in branches)
         self._followers = (members, topics, *branch_followers)
@@ -235,7 +236,8 @@ class ZooKeeperSource:
 
     def wrong_cluster(self) -> str | None:
         """Return a message if this ZooKeeper is known to belong to an unexpected cluster, otherwise None."""
-        expected, found = self._expected_cluster_id(), self._topics and self._topics.cluster_id
+        expected = self._expected_cluster_id()
+        found = self._topics and self._topics.cluster_id
         if None in (expected, found) or found == expected:
             return None
         return (

@@ -99,7 +99,8 @@ def next_records(real: Real, group: str, topic: str) -> list[list[bytes]]:
 
 def seeded_topic(real: Real, seed: int, *, is_compacted: bool, replicas: int = 1) -> tuple[str, list[str]]:
     """Fill three of four partitions with awkward records, and return the topic and its groups."""
-    chance, now_ms = random.Random(seed), round(time.time() * 1000)
+    chance = random.Random(seed)
+    now_ms = round(time.time() * 1000)
     compaction = {"cleanup_policy": "compact", "min_cleanable_dirty_ratio": "0", "segment_ms": "60000"}
     topic = create(real, 4, replicas, retention_ms="-1", **(compaction if is_compacted else {}))
     writer = producer(
@@ -123,10 +124,8 @@ def seeded_topic(real: Real, seed: int, *, is_compacted: bool, replicas: int = 1
                 )
     if is_compacted:
         _compact(real, topic)
-    groups, ends = (
-        [f"{topic}-{number}" for number in range(3)],
-        [real.bounds(topic, one)[1] for one in range(4)],
-    )
+    groups = [f"{topic}-{number}" for number in range(3)]
+    ends = [real.bounds(topic, one)[1] for one in range(4)]
     for group in groups:
         commit(real, group, topic, {index: chance.randint(0, end) for index, end in enumerate(ends)})
     commit(real, groups[0], topic, {0: 7, 1: ends[1]})

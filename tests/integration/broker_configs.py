@@ -2,5 +2,6 @@
 
 from __future__ import annotations
 
-ON_TOPIC, ON_BROKER = 1, 2
+ON_TOPIC = 1
+ON_BROKER = 2
 """The ConfigSource values of a topic override and of a dynamic per-broker config."""

@@ -318,7 +318,8 @@ def out_of_sync(client: AdminClient) -> list[str] | None:
 @pytest.fixture
 def new_topic(cluster: Sandbox) -> Iterator[Callable[..., str]]:
     """Provide a function that creates topics, which are deleted after the test."""
-    client, made = Librdkafka(cluster.bootstrap_servers), []
+    client = Librdkafka(cluster.bootstrap_servers)
+    made = []
 
     def make(partitions: int = 1, replicas: int = 3, **settings: str) -> str:
         name = f"tail-{uuid4().hex[:8]}"

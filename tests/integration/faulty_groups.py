@@ -67,8 +67,10 @@ class FaultyGroups:
 
     def behind(self) -> ExpectedProblems:
         """Create a group that consumes more slowly than records are produced."""
-        groups, late_s = self._groups, 1_200.0
-        name, since = groups.topic(), time.time() - late_s
+        groups = self._groups
+        late_s = 1_200.0
+        name = groups.topic()
+        since = time.time() - late_s
         self._write(name, 2_000, since)
         groups.write(name, {0: 30})
         leave = groups.join(READER, name, MemberBehaviour(pause_s=0.2))
@@ -83,7 +85,8 @@ class FaultyGroups:
     def creeps(self) -> ExpectedProblems:
         """Create a group that lags by an hour, and would need hours to catch up."""
         groups = self._groups
-        name, since = groups.topic(), time.time() - HOUR_S
+        name = groups.topic()
+        since = time.time() - HOUR_S
         self._write(name, 20_000, since)
         leave = groups.join(READER, name, MemberBehaviour(pause_s=1.0))
         groups.wait_for(name, 1)

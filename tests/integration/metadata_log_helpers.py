@@ -70,7 +70,8 @@ def wait_until_equal(live: Live, sandbox: Sandbox) -> None:
 
 def collect_events(live: Live) -> list[ClusterEvent]:
     """Return a list that collects the metadata log's future events."""
-    log, events = live.feed.cluster.sources[0], list[ClusterEvent]()
+    log = live.feed.cluster.sources[0]
+    events = list[ClusterEvent]()
     assert log is not None
     sink = log._sink
 

@@ -20,7 +20,8 @@ class Watched(Live):
 
     def each(self, seconds: float) -> Iterator[RatesSnapshot]:
         """Yield the rates snapshots of the next `seconds` seconds as they arrive."""
-        until, last = time.monotonic() + seconds, None
+        until = time.monotonic() + seconds
+        last = None
         while time.monotonic() < until:
             if self.rates is not last:
                 last = self.rates

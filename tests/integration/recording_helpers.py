@@ -44,7 +44,9 @@ def stable_fields(snapshot: ClusterSnapshot) -> dict[str, Any]:
 
 def unpacked(path: Path) -> bytes:
     """Return a recording's decompressed content."""
-    data, parts, stream = path.read_bytes(), list[bytes](), zlib.decompressobj()
+    data = path.read_bytes()
+    parts = list[bytes]()
+    stream = zlib.decompressobj()
     for chapter in Recording(path).index.chapters:
         place = chapter.offset
         while (header := parse_frame_header(data, place)) is not None:

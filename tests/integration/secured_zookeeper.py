@@ -68,7 +68,8 @@ class Server:
             **tls_settings(self.tls_port),
             **(overrides or {}),
         }
-        self._config, jaas = folder / "zoo.cfg", folder / "jaas.conf"
+        self._config = folder / "zoo.cfg"
+        jaas = folder / "jaas.conf"
         self._config.write_text(properties_text(settings), encoding="ascii")
         jaas.write_text(f'Server {{ {MODULE} user_ops="{PASSWORD}"; }};\n')
         self._log = folder / "server.log"

@@ -166,7 +166,8 @@ def test_console_names_the_missing_acl_when_the_user_tries_to_delete_or_reset_a_
 def test_error_quotes_the_policy_message_if_a_broker_policy_rejects_a_change(
     mode: SandboxMode, tmp_path: Path
 ) -> None:
-    jars, folder = tmp_path / "classes", tmp_path / "node"
+    jars = tmp_path / "classes"
+    folder = tmp_path / "node"
     jars.mkdir()
     folder.mkdir()
     write_refusing_policy(jars, "NoTopics", CREATE_TOPIC_POLICY, "topics are made by the platform team")

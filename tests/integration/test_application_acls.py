@@ -19,7 +19,10 @@ from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
-TOPIC, OTHER, GROUP, TRANSACTIONS = "sales", "salaries", "reports", "till"
+TOPIC = "sales"
+OTHER = "salaries"
+GROUP = "reports"
+TRANSACTIONS = "till"
 ACL_OPTIONS: Final = (
     "--allow-principal", PRINCIPAL, "--consumer", "--producer", "--topic", TOPIC, "--group", GROUP,
     "--transactional-id", TRANSACTIONS,

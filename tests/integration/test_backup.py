@@ -92,7 +92,8 @@ def file(tmp_path: Path) -> str:
 @pytest.fixture
 def large(real: Real, file: str) -> str:
     """Back up a topic that takes several batches to restore. A group of the same name has read most of it."""
-    topic, writer = create(real), producer(real)
+    topic = create(real)
+    writer = producer(real)
     for number in range(6_000):
         writer.produce(topic, b"%01000d" % number)
     assert writer.flush(SERVER_PATIENCE_S) == 0
@@ -104,7 +105,8 @@ def large(real: Real, file: str) -> str:
 def test_restore_adjusts_group_offsets_for_omitted_transaction_markers_and_aborted_records(
     real: Real, file: str
 ) -> None:
-    topic, writer = create(real), producer(real, is_transactional=True)
+    topic = create(real)
+    writer = producer(real, is_transactional=True)
     for number in range(10):
         with transaction(writer, commits=number != 2):
             for index in range(10):
@@ -167,7 +169,9 @@ def test_backup_from_a_zookeeper_cluster_on_kafka_2_8_restores_to_kraft_and_vice
 
 
 def test_restore_into_an_emptied_topic_keeps_each_key_in_its_partition(real: Real, file: str) -> None:
-    topic, target, writer = create(real, 6), create(real, 7), producer(real)
+    topic = create(real, 6)
+    target = create(real, 7)
+    writer = producer(real)
     for number in range(100):
         writer.produce(topic, b"v", b"key-%d" % number)
     assert writer.flush(SERVER_PATIENCE_S) == 0
@@ -210,7 +214,8 @@ def test_restore_is_refused_if_the_default_retention_would_delete_the_restored_r
 def test_restoring_records_older_than_the_retention_period_requires_the_allow_expiry_option(
     real: Real, file: str
 ) -> None:
-    topic, writer = create(real, retention_ms=str(DAY_MS)), producer(real, is_transactional=True)
+    topic = create(real, retention_ms=str(DAY_MS))
+    writer = producer(real, is_transactional=True)
     with transaction(writer, commits=True):
         writer.produce(topic, b"reprocessed", timestamp=round(time.time() * 1000) - 2 * DAY_MS)
     real.done("topic", "backup", topic, file)
@@ -388,7 +393,8 @@ def test_restore_adjusts_group_offsets_if_another_producer_writes_to_the_topic_m
 def test_restore_is_refused_if_the_profile_is_read_only_or_protects_the_topic(
     real: Real, file: str, monkeypatch: pytest.MonkeyPatch, setting: str, reason: str
 ) -> None:
-    config, topic = real.state / "ktui" / "config.toml", create(real)
+    config = real.state / "ktui" / "config.toml"
+    topic = create(real)
     config.parent.mkdir(exist_ok=True)
     config.write_text(
         f'[profiles.guarded]\nbootstrap_servers = "{real.cluster.bootstrap_servers}"\n{setting}\n'
@@ -409,7 +415,8 @@ def test_restore_rejects_an_internal_or_invalid_topic_name_in_the_backup(
 
 
 def test_topic_can_be_restored_after_being_deleted_with_the_backup_option(real: Real, large: str) -> None:
-    before, directory = contents(real, large), real.state / "new" / "backups"
+    before = contents(real, large)
+    directory = real.state / "new" / "backups"
     ran = real.ktui("topic", "delete", large, "--confirm", large, "--backup", str(directory))
     assert (ran.returncode, "would be lost" in ran.stderr, real.client.topic(large)) == (0, True, {}), (
         ran.stderr
@@ -419,7 +426,8 @@ def test_topic_can_be_restored_after_being_deleted_with_the_backup_option(real: 
 
 
 def test_deletion_of_several_topics_is_aborted_if_one_receives_records_after_its_backup(real: Real) -> None:
-    first, second = create(real), create(real)
+    first = create(real)
+    second = create(real)
     change = DeleteTopics(tuple(DeleteTopic(name, backup_directory=real.state) for name in (first, second)))
     with pytest.raises(GuardError, match=f"{first}.*Records were written"):
         apply_with_fault(real, change, f"Verifying the backup of {second}", lambda: real.produce(first, 1))
@@ -429,7 +437,8 @@ def test_deletion_of_several_topics_is_aborted_if_one_receives_records_after_its
 def test_topic_deletion_is_refused_if_an_open_transaction_leaves_the_backup_incomplete(
     real: Real, file: str
 ) -> None:
-    topic, writer = create(real), producer(real, is_transactional=True, transaction_timeout_ms=600_000)
+    topic = create(real)
+    writer = producer(real, is_transactional=True, transaction_timeout_ms=600_000)
     with transaction(writer, commits=False):
         writer.produce(topic, b"open")
         assert writer.flush(SERVER_PATIENCE_S) == 0

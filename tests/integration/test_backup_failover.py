@@ -38,7 +38,8 @@ def test_backup_and_restore_copy_every_record_if_a_partition_leader_is_killed_mi
     with running_sandbox(
         SandboxSpec(mode, tmp_path / "cluster", brokers=2, controllers=1), has_faults=True
     ) as sandbox:
-        real, file = Real.of(sandbox, tmp_path), tmp_path / "topic.jsonl.gz"
+        real = Real.of(sandbox, tmp_path)
+        file = tmp_path / "topic.jsonl.gz"
 
         def kill_leader(name: str) -> None:
             sandbox.inject_fault(FaultAction.KILL, f"broker-{real.client.topic(name)[0].leader}")

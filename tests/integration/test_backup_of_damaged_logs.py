@@ -78,7 +78,8 @@ def test_damage_is_a_gap_that_keeps_the_topic_from_being_deleted(
     topic = create(real)
     fill(real, topic, "abcdefghij", codec)
     (segment,) = directory.rglob(f"{topic}-0/*.log")
-    data, position = segment.read_bytes(), 0
+    data = segment.read_bytes()
+    position = 0
     for _ in range(index):
         position += 12 + int.from_bytes(data[position + 8 : position + 12])
     with segment.open("r+b") as file:

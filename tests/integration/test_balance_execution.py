@@ -111,17 +111,20 @@ def survive_faults(real: Real) -> None:
 def test_balancing_completes_without_data_loss_after_a_broker_and_ktui_are_killed_midway(
     tmp_path: Path, report: Report
 ) -> None:
-    topics, pairs = ("orders", "clicks"), [[1, 2], [2, 3], [3, 1], [2, 1], [3, 2], [1, 3]] * 4
+    topics = ("orders", "clicks")
+    pairs = [[1, 2], [2, 3], [3, 1], [2, 1], [3, 2], [1, 3]] * 4
     with own_cluster(SandboxMode.KRAFT, 4, tmp_path) as real:
         ledger = Ledger(real.cluster.bootstrap_servers)
         for topic in topics:
             fill(real, ledger, topic, pairs, 501 * MB)
         fill(real, ledger, "small", [[4, 2]], 2 * MB)
-        filled, sizes_before = len(ledger.acknowledged), bytes_on_disk(real, 4)
+        filled = len(ledger.acknowledged)
+        sizes_before = bytes_on_disk(real, 4)
         partitions = [(topic, index) for topic in topics for index in range(len(pairs))]
         with ledger.consuming("live", (*topics, "small")) as live, ledger.producing(partitions, 100):
             wait_until(lambda: len(live) >= filled, RUN_S, "the consumer has caught up")
-            before, began_at = assignment(real), time.monotonic()
+            before = assignment(real)
+            began_at = time.monotonic()
             survive_faults(real)
             report("balance with faults", f"{time.monotonic() - began_at:.0f} s")
         with ledger.consuming("afterwards", (*topics, "small")) as stored:
@@ -129,7 +132,8 @@ def test_balancing_completes_without_data_loss_after_a_broker_and_ktui_are_kille
         assert (ledger.failures, ledger.missing_from(live), ledger.missing_from(stored)) == ([], [], [])
         assert len(ledger.acknowledged) > filled + 1_000
         assert (throttles(real), journals(real)) == ({}, [])
-        after, sizes = assignment(real), bytes_on_disk(real, 4)
+        after = assignment(real)
+        sizes = bytes_on_disk(real, 4)
         assert rollback_file(real)[1] == {key: before[key] for key in before if after[key] != before[key]}
         assert all(len(replicas) == len(before[key]) for key, replicas in after.items())
         assert sum(sizes) >= sum(sizes_before) > 2_000 * MB
@@ -161,7 +165,8 @@ def test_balancing_pauses_and_then_completes_if_the_controller_broker_is_killed_
             assert run.process.wait(RUN_S) == 0
         assert f"--reassignment-json-file {rollback_file(real)[0]} --bootstrap-server " in run.output
         # In ZooKeeper mode, a broker keeps a replica that was moved away while it was down.
-        sizes, strays = bytes_on_disk(real, 3), stray_replicas(real, controller[0])
+        sizes = bytes_on_disk(real, 3)
+        strays = stray_replicas(real, controller[0])
         report("stray replicas on the killed broker", str(strays))
         assert set(re.findall(r"(orders-\d+) on broker", run.output)) == strays.keys()
         sizes[controller[0] - 1] -= sum(strays.values())
@@ -242,7 +247,8 @@ def test_reassignment_warns_if_the_throttle_is_too_low_to_keep_up_with_producers
     with own_cluster(SandboxMode.KRAFT, 2, tmp_path) as real:
         ledger = Ledger(real.cluster.bootstrap_servers)
         fill(real, ledger, "orders", [[1], [1]], 60 * MB)
-        before, moves = assignment(real), ("--assignment", "orders:0=2", "--assignment", "orders:1=2")
+        before = assignment(real)
+        moves = ("--assignment", "orders:0=2", "--assignment", "orders:1=2")
         with (
             ledger.producing([("orders", 0)], 50, 20_000),
             running(real, "reassign", *moves, "--throttle", "100k", "--max-moves", "1", "--execute") as run,

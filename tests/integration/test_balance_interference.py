@@ -138,7 +138,9 @@ def test_resumed_broker_drain_reports_a_replica_created_on_the_broker_in_the_mea
 
 def test_reassignment_is_cancelled_when_the_destination_disk_exceeds_the_usage_limit(own: Real) -> None:
     create(own, "large", [1, 2])
-    disk, filler, margin = shutil.disk_usage(own.state), own.state / "filler", 1_000 * MB
+    disk = shutil.disk_usage(own.state)
+    filler = own.state / "filler"
+    margin = 1_000 * MB
     if disk.free < 10 * margin or not hasattr(os, "posix_fallocate"):
         pytest.skip("needs 10 GB of free space and posix_fallocate")
     limit = f"{100 - 100 * (disk.free - margin) / disk.total:.3f}"

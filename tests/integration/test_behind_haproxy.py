@@ -123,7 +123,8 @@ def test_swapped_ports_are_named_by_doctor_tail_and_the_console(
     named = {"broker 1's address leads to broker 2", "broker 2's address leads to broker 1"}
 
     assert proxied.ktui(plain, "doctor").returncode == 0
-    doctor, tail = proxied.ktui(swapped, "doctor"), proxied.ktui(swapped, "tail", TOPIC)
+    doctor = proxied.ktui(swapped, "doctor")
+    tail = proxied.ktui(swapped, "tail", TOPIC)
 
     assert (doctor.returncode, {each for each in named if each in doctor.stdout}) == (2, named), doctor.stdout
     assert tail.returncode != 0

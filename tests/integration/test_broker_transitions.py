@@ -84,7 +84,9 @@ def test_status_reports_no_network_fault_during_graceful_rolling_restarts(
     mode: SandboxMode, rounds: int, sandboxes: SharedSandboxes, tmp_path: Path
 ) -> None:
     sandboxes.stop()
-    is_over, false_alarms, kinds = threading.Event(), list[object](), Counter[str]()
+    is_over = threading.Event()
+    false_alarms = list[object]()
+    kinds = Counter[str]()
     with (
         running(two_brokers(mode, tmp_path)) as cluster,
         closing(ForkServer(tmp_path, os.getgid())) as commands,

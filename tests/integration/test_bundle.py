@@ -93,7 +93,8 @@ def node(root: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secur
     with combined_node(tmp_path_factory.mktemp("node")) as node:
         settings = node.librdkafka_settings()
         (root / "etc/kcat.conf").write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-        producer, value = Producer(settings), io.BytesIO()
+        producer = Producer(settings)
+        value = io.BytesIO()
         fastavro.schemaless_writer(value, SCHEMA, {"cents": 4711})
         producer.produce("orders", value.getvalue())
         assert producer.flush(SERVER_PATIENCE_S) == 0

@@ -31,7 +31,8 @@ MAX_WARNING_S: Final = 15.0
 
 
 def churn_topics(servers: str, is_over: Event) -> int:
-    client, count = Librdkafka(servers), 0
+    client = Librdkafka(servers)
+    count = 0
     while not is_over.is_set():
         name = f"release-{uuid4().hex[:8]}"
         client.create(name, 6, 3)
@@ -43,7 +44,8 @@ def churn_topics(servers: str, is_over: Event) -> int:
 
 def replace_members(groups: UnhealthyGroups, is_over: Event) -> int:
     """Replace the members of a group one after another, and return how many were replaced."""
-    name, count = groups.topic(4), 0
+    name = groups.topic(4)
+    count = 0
     groups.write(name, dict.fromkeys(range(4), 2.0))
     leaving = [groups.join(KINDS[1], name) for _ in range(3)]
     while not is_over.wait(10):

@@ -56,9 +56,11 @@ def client_settings(directory: Path) -> dict[str, Path | str]:
 def test_watch_command_reconnects_after_the_client_certificate_or_ca_file_is_replaced(
     broker: Secured, tmp_path: Path
 ) -> None:
-    old_ca, new_ca = CertificateAuthority(broker.file("")), CertificateAuthority(tmp_path / "new-ca")
+    old_ca = CertificateAuthority(broker.file(""))
+    new_ca = CertificateAuthority(tmp_path / "new-ca")
     new_ca.create()
-    truststore, profiles = tmp_path / "ca.pem", client_settings(tmp_path)
+    truststore = tmp_path / "ca.pem"
+    profiles = client_settings(tmp_path)
     shutil.copy(old_ca.certificate, truststore)
     install(old_ca.issue(replace(CLIENT, first_day=-3, last_day=-1)), tmp_path)
 

@@ -173,11 +173,13 @@ async def test_metadata_matches_what_librdkafka_reports_for_every_metadata_api_v
 async def test_metadata_decoder_reports_only_the_topics_that_changed_since_the_previous_response(
     cluster: Sandbox, pool: BrokerPool
 ) -> None:
-    topic, client = f"steady-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
+    topic = f"steady-{uuid4().hex[:8]}"
+    client = Librdkafka(cluster.bootstrap_servers)
     client.create(topic, 6, 1)  # On a busy machine, a follower could leave the ISR and change the topic.
     for broker_id in pool.known():
         await wait_for_topic(broker(pool, broker_id), topic)
-    decoder, other = MetadataDecoder(), f"{topic}-2"
+    decoder = MetadataDecoder()
+    other = f"{topic}-2"
     assert topic in {state.name for state in (await whole(pool, decoder)).changed}
     async with asyncio.timeout(SERVER_PATIENCE_S):
         while (await whole(pool, decoder)).changed:
@@ -287,7 +289,8 @@ async def test_describe_topic_partitions_returns_the_same_partition_states_as_li
 async def test_describe_configs_returns_topic_and_broker_configs(
     cluster: Sandbox, pool: BrokerPool, topic: str
 ) -> None:
-    absent, key = f"{topic}-absent", "min.insync.replicas"
+    absent = f"{topic}-absent"
+    key = "min.insync.replicas"
     results = await describe_topic_configs(any_broker(pool, Lane.BULK), [topic, absent], [key])
     assert isinstance(results[absent], RequestError)
     values = results[topic]
@@ -337,7 +340,8 @@ async def test_list_offsets_and_describe_log_dirs_reflect_produced_records(
 async def test_create_topics_and_delete_topics_return_a_result_per_topic(
     cluster: Sandbox, pool: BrokerPool
 ) -> None:
-    name, client = f"asks-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
+    name = f"asks-{uuid4().hex[:8]}"
+    client = Librdkafka(cluster.bootstrap_servers)
     new = NewTopic(name, 3, 2, {"retention.ms": "100000"})
     link = await controller(pool)
     dry = (await create_topics(link, [new], validate_only=True, timeout_s=TIMEOUT_S))[name]

@@ -127,7 +127,8 @@ def test_broker_that_is_still_catching_up_is_reported_as_the_cause_of_under_repl
     watcher: Watcher, throttled: Watcher
 ) -> None:
     """All brokers are up, but two topics still have out-of-sync replicas."""
-    real, slowed = watcher.real, "amber throttle-left"
+    real = watcher.real
+    slowed = "amber throttle-left"
     assert not watcher.status(), "a rate that is for no replica slows nothing"
     topics = ("lagging", "refusing")
     for name in topics:
@@ -144,7 +145,8 @@ def test_broker_that_is_still_catching_up_is_reported_as_the_cause_of_under_repl
             assert 3 not in real.client.topic(name)[0].isr, (name, real.client.settings(name))
         wrong = ("red broker-catching-up:3", slowed)
         view = watcher.wait("copies come back slowly", *wrong)
-        refusing, lagging = view.by_key["under-min-isr:refusing"], view.by_key["under-replicated:lagging"]
+        refusing = view.by_key["under-min-isr:refusing"]
+        lagging = view.by_key["under-replicated:lagging"]
         assert {refusing.explained_by, lagging.explained_by} == {"broker-catching-up:3"}
         assert (refusing.effect.refuse_writes, refusing.next) == (1, SuggestedAction.LOOK)
         assert (lagging.effect.partitions, lagging.next) == (1, SuggestedAction.LOOK)
@@ -159,7 +161,8 @@ def test_broker_that_is_still_catching_up_is_reported_as_the_cause_of_under_repl
 
 
 def test_stalled_reassignment_is_reported_until_the_throttle_is_removed(throttled: Watcher) -> None:
-    watcher, real = throttled, throttled.real
+    watcher = throttled
+    real = throttled.real
     real.client.create("moved", assignment=[[1]])
     try:
         slow_down(watcher, "moved")

@@ -69,9 +69,11 @@ def test_failed_log_directory_is_reported_as_the_cause_of_offline_and_under_repl
     watcher: Watcher, tmp_path: Path
 ) -> None:
     """One of the broker's two log directories fails."""
-    cluster, client = watcher.real.cluster, watcher.real.client
+    cluster = watcher.real.cluster
+    client = watcher.real.client
     first = cluster.status().data_dir / "data" / "broker-3"
-    second, pulled_out = tmp_path / "second", tmp_path / "pulled-out"
+    second = tmp_path / "second"
+    pulled_out = tmp_path / "pulled-out"
     second.mkdir()
     if cluster.zookeeper is None:
         format_like(first, second)
@@ -160,7 +162,8 @@ def test_mixed_kafka_versions_are_reported_until_all_brokers_run_the_same_versio
 def test_expiring_broker_certificate_is_a_warning_with_20_days_left_and_critical_with_3(
     secured: Secured, tmp_path: Path, report: Report
 ) -> None:
-    cluster, listener = secured.sandbox, "ENDING"
+    cluster = secured.sandbox
+    listener = "ENDING"
     authority = CertificateAuthority(secured.file("authority.pem").parent)
 
     def renew(days: int) -> None:

@@ -45,7 +45,8 @@ STATIC_QUORUM: Final = "3.8"
 @contextmanager
 def observing(cluster: Sandbox, report: Report) -> Iterator[tuple[Watcher, Webhook, WatchProcess]]:
     """Follow a cluster with a console's feed, and with a `ktui watch` process that posts to the webhook."""
-    home, options = cluster.status().data_dir.parent, ("-b", cluster.bootstrap_servers, "--interval", "5s")
+    home = cluster.status().data_dir.parent
+    options = ("-b", cluster.bootstrap_servers, "--interval", "5s")
     with Webhook() as hook, WatchProcess(home / "watch", *options, "--alert", hook.url) as process:
         for watcher in watching_brokers(cluster, home, report):
             yield watcher, hook, process
@@ -82,7 +83,8 @@ def test_broker_that_is_catching_up_on_several_topics_raises_a_single_problem_an
     mode: SandboxMode, tmp_path: Path, report: Report
 ) -> None:
     with observed(SandboxSpec(mode, tmp_path / "cluster", 2, 1), report) as (watcher, hook, _):
-        real, topics = watcher.real, [f"app-{number}" for number in range(3)]
+        real = watcher.real
+        topics = [f"app-{number}" for number in range(3)]
         for topic in topics:
             real.client.create(topic, assignment=[[1, 2]])
             real.done("config", "set", "--topic", topic, "leader.replication.throttled.replicas=*")
@@ -145,7 +147,8 @@ def test_disk_replacement_is_reported_as_critical_when_a_broker_restarts_with_an
     tmp_path: Path, report: Report
 ) -> None:
     with observed(SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 2, 1), report) as (watcher, hook, _):
-        real, key = watcher.real, "broker-disk-replaced:2"
+        real = watcher.real
+        key = "broker-disk-replaced:2"
         real.client.create("solo", assignment=[[2]])
         real.client.create("orders", assignment=[[1, 2]])
         real.produce("solo", 100)
@@ -183,7 +186,8 @@ def test_quorum_voter_with_a_new_disk_is_reported_as_needing_replacement(
 ) -> None:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 3, is_combined=True)
     with observed(spec, report) as (watcher, hook, _):
-        cluster, key = watcher.real.cluster, "controller-missing:3"
+        cluster = watcher.real.cluster
+        key = "controller-missing:3"
         watcher.real.client.create("orders", 3, 3)
         old = stored_directory_id(cluster, "broker-3")
         cluster.replace_disk("broker-3")
@@ -280,7 +284,8 @@ def test_a_broker_that_is_cut_off_from_the_quorum_is_not_shown_as_up(
 @pytest.mark.kraft
 def test_rolling_restart_and_controller_failover_trigger_no_alerts(tmp_path: Path, report: Report) -> None:
     with observed(SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 2, 3), report) as (watcher, hook, _):
-        cluster, seen = watcher.real.cluster, set()
+        cluster = watcher.real.cluster
+        seen = set()
         for topic in ("orders", "payments"):
             watcher.real.client.create(topic, 2, 2)
 

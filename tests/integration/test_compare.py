@@ -148,7 +148,8 @@ def unexplained(command, pair, env):
         assert new.code == 0, new.stderr
         return ""
     if re.search(r"No such option\W+--json", old.stderr):
-        code_with_json, words = new.code, with_profile(command)
+        code_with_json = new.code
+        words = with_profile(command)
         old, new = pair.run(words, env)
         assert new.code == code_with_json, new.stderr
     assert not re.search(r"--help\)|internal error", new.stderr), new.stderr
@@ -186,7 +187,8 @@ def write(topic, servers):
 
 def selection(result):
     """Return the offsets that a tail printed, and whether it claims to be complete."""
-    records, summaries = result.contract["stdout"], result.contract["stderr"]
+    records = result.contract["stdout"]
+    summaries = result.contract["stderr"]
     return [record["offset"] for record in records], summaries[-1]["complete"] if summaries else None
 
 
@@ -196,10 +198,8 @@ def test_search_is_right_and_differs_only_where_the_release_was_wrong(topic, pai
     options = ["--from", "earliest", "--json", "-b", searched.bootstrap_servers]
     options += ["--schema-registry", registry.url] if topic.needs_registry else []
     for search in Random(topic.name).sample(topic.searches, SEARCHES_PER_TOPIC):
-        words, truth = (
-            ["tail", topic.name, search.option, search.text, *options],
-            (search.offsets, search.is_complete),
-        )
+        words = ["tail", topic.name, search.option, search.text, *options]
+        truth = (search.offsets, search.is_complete)
         old, new = pair.run(words, {})
         assert selection(new) == truth, f"{words}: the release selects {selection(old)}\n{new.stderr}"
         if selection(old) == truth:

@@ -69,7 +69,8 @@ def test_console_with_a_discovered_ensemble_follows_a_change_to_a_topic_that_is_
     cluster, tmp_path, request, monkeypatch
 ):
     monkeypatch.setattr("ktui.adapters.polling.settings.PRIORITY_REFRESH_INTERVAL_S", 3600)
-    real, name = Real.of(cluster, tmp_path), f"changed-{uuid4().hex[:6]}"
+    real = Real.of(cluster, tmp_path)
+    name = f"changed-{uuid4().hex[:6]}"
     real.client.create(name)
     request.addfinalizer(lambda: real.client.delete(name))
     feed = Feed(ConnectionConfig(parse_addresses(cluster.bootstrap_servers, "-b")))

@@ -37,7 +37,8 @@ def connect(tmp_path_factory: pytest.TempPathFactory) -> Iterator[WithConnect]:
 
 class Console:
     def __init__(self, live: Live, report: Report) -> None:
-        self._live, self._report = live, report
+        self._live = live
+        self._report = report
 
     @property
     def _wrong(self) -> Mapping[str, Problem]:
@@ -82,7 +83,8 @@ def test_failed_task_and_failed_connector_are_reported_until_fixed(
     since = status(connect)[row]["since"]
     assert since is not None, "the topic of the workers' states tells"
     connect.fail_connector("lost")
-    failed_at, lost = time.time(), "amber connector-failed:lost"
+    failed_at = time.time()
+    lost = "amber connector-failed:lost"
     assert console.wait("a connector fails", row, lost)[lost].since == pytest.approx(failed_at, abs=SLACK_S)
     reported = status(connect)
     assert (reported[row]["since"], reported[row]["next"]) == (

@@ -94,7 +94,8 @@ def test_console_shows_connectors_as_running_paused_stopped_or_failed(
 
 
 def test_failed_sink_connector_runs_again_after_connector_edit_fixes_its_config(connect: WithConnect) -> None:
-    done, at = connect.real.done, connect.at
+    done = connect.real.done
+    at = connect.at
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
     assert "task 0 failed: Unrecognized token 'shipment'" in done("connector", "describe", FAILING_SINK, *at)
     refusal = connect.real.refused(4, "connector", "restart", FAILING_SINK, *at)
@@ -105,7 +106,8 @@ def test_failed_sink_connector_runs_again_after_connector_edit_fixes_its_config(
 def test_connector_can_be_paused_resumed_stopped_reset_and_deleted_from_the_command_line(
     connect: WithConnect,
 ) -> None:
-    done, at = connect.real.done, connect.at
+    done = connect.real.done
+    at = connect.at
     connect.wait_for(SINK, "RUNNING", "RUNNING")
     assert f"{SINK} is paused." in done("connector", "pause", SINK, *at)
     assert f"{SINK} is resumed." in done("connector", "resume", SINK, *at)
@@ -125,7 +127,8 @@ def test_connector_can_be_paused_resumed_stopped_reset_and_deleted_from_the_comm
 
 
 def test_connector_is_created_only_from_a_valid_config_file(connect: WithConnect, tmp_path: Path) -> None:
-    file, at = tmp_path / "new.json", connect.at
+    file = tmp_path / "new.json"
+    at = connect.at
     config = {
         "connector.class": "FileStreamSinkConnector",
         "file": str(tmp_path / "out"),
@@ -149,7 +152,9 @@ def test_connector_secrets_appear_in_no_output_or_file(
     connect: WithConnect, console: Terminal, tmp_path: Path
 ) -> None:
     """The secret is in a sensitive config, in a URL and in a stack trace."""
-    file, real, outputs = tmp_path / "planted.json", connect.real, list[str]()
+    file = tmp_path / "planted.json"
+    real = connect.real
+    outputs = list[str]()
     config = {
         "connector.class": "FileStreamSinkConnector",
         "topics": TOPIC,

@@ -91,13 +91,15 @@ def test_console_matches_the_real_cluster_state_under_random_faults(
     topology: str, tmp_path: Path, report: Report, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(independent, "is_on_zookeeper", topology == "zookeeper")
-    chance, spec = random.Random(f"{SEED} {topology}"), TOPOLOGIES[topology]
+    chance = random.Random(f"{SEED} {topology}")
+    spec = TOPOLOGIES[topology]
     spec = replace(
         spec, data_dir=tmp_path / "cluster", brokers=3, properties={**spec.properties, **PROPERTIES}
     )
     with ExitStack() as stack:
         sandbox = stack.enter_context(running_sandbox(spec, has_faults=True))
-        real, truth = Real.of(sandbox, tmp_path / "state"), ClusterTruth(sandbox)
+        real = Real.of(sandbox, tmp_path / "state")
+        truth = ClusterTruth(sandbox)
         for writer in create_topics(real, truth, chance):
             truth.writers.append(writer)
             writer.start()
@@ -181,7 +183,8 @@ def disturb_replication(drill: Drill, real: Real) -> None:
             *NO_LIMIT,
         )
         real.wait_for_replicas("moving", {0: {leader, target, victim.id}})
-        truth.adding, truth.held_back = {"moving": {target}}, {"moving": {target}}
+        truth.adding = {"moving": {target}}
+        truth.held_back = {"moving": {target}}
     with drill.custom_step(f"kill {victim.name}, and delete a topic that has a replica there"):
         truth.inject(FaultAction.KILL, victim.name)
         truth.settle()
@@ -235,7 +238,9 @@ def catch_up(drill: Drill, real: Real, broker: NodeStatus) -> None:
             SERVER_PATIENCE_S,
             "the reassignment has finished",
         )
-        truth.adding, truth.held_back, truth.catching_up = {}, {}, None
+        truth.adding = {}
+        truth.held_back = {}
+        truth.catching_up = None
 
 
 def write_backlog(real: Real, topic: str) -> None:
@@ -274,7 +279,8 @@ class Drill:
 
     def lose_quorum_and_broker(self) -> None:
         """Take down a majority of the quorum and a broker in any order, which chance alone would seldom do."""
-        quorum, brokers = self.truth.quorum, self.truth.brokers
+        quorum = self.truth.quorum
+        brokers = self.truth.brokers
         nodes = self.chance.sample(quorum, len(quorum) // 2 + 1)
         if nodes[0] not in brokers:
             nodes += self.chance.sample(brokers, self.chance.randint(1, MAX_FAULTS - len(nodes)))
@@ -290,7 +296,8 @@ class Drill:
             self.follow_advice()
 
     def random_step(self) -> None:
-        truth, chance = self.truth, self.chance
+        truth = self.truth
+        chance = self.chance
         recoverable = [name for name in truth.faults if truth.can_recover([name])]
         if len(truth.faults) < MAX_FAULTS and (not recoverable or chance.random() < 0.7):
             self.step(chance.choice(FAULTS), chance.choice(sorted(truth.nodes.keys() - truth.faults.keys())))
@@ -373,7 +380,8 @@ class Drill:
         return self.terminal.screen()
 
     def compare_all(self) -> None:
-        deadline, before = time.monotonic() + CATCH_UP_S, len(self.mismatches)
+        deadline = time.monotonic() + CATCH_UP_S
+        before = len(self.mismatches)
         order = self.chance.sample(list(SCREENS), len(SCREENS))
         for attempt in count(1):
             with ThreadPoolExecutor(len(COMMANDS)) as pool:  # A hung broker makes each command wait.

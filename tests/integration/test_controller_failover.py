@@ -48,7 +48,8 @@ CASES: Final = {
 def test_admin_commands_succeed_right_after_the_active_controller_is_killed(
     healed: Sandbox, tmp_path: Path, case: Case
 ) -> None:
-    real, name = Real.of(healed, tmp_path), f"moving-{uuid4().hex[:6]}"
+    real = Real.of(healed, tmp_path)
+    name = f"moving-{uuid4().hex[:6]}"
     controller = controller_of(healed)
     leader, preferred = [broker for broker in (1, 2, 3) if controller != f"broker-{broker}"][:2]
     real.client.create(name, assignment=[[leader, preferred]])

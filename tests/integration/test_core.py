@@ -74,7 +74,8 @@ def test_tail_by_key_shows_the_newest_records_of_only_that_key(console: Terminal
         return [(int(partition), int(offset.replace(",", "")), shown) for partition, offset, shown in rows]
 
     def are_newest() -> bool:
-        written, shown = [(*position, key) for position in witness.positions(ORDERS, key)], records()
+        written = [(*position, key) for position in witness.positions(ORDERS, key)]
+        shown = records()
         return shown == written[-max(5, len(shown)) :]
 
     enter(console, ":", f"tail {ORDERS.name}")
@@ -84,7 +85,8 @@ def test_tail_by_key_shows_the_newest_records_of_only_that_key(console: Terminal
 
 
 def test_topic_is_created_and_deleted_by_keyboard(console: Terminal, witness: Witness) -> None:
-    name, others = f"prod.returns.{uuid4().hex[:8]}.v1", witness.metadata().topics
+    name = f"prod.returns.{uuid4().hex[:8]}.v1"
+    others = witness.metadata().topics
     console.press("3", "n")
     console.wait_for("Replication factor")
     console.paste(name)

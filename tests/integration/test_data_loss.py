@@ -130,7 +130,8 @@ async def test_topic_has_a_last_write_time_and_readable_records_if_all_its_segme
         reader = PartitionReader(KafkaClient(cluster.pool), described, read_committed=True)
         offset = 0
         while offset < RECORDS:  # A fetch returns one segment, and a slow producer can fill several.
-            previous, offset = offset, (await reader.fetch(0, offset, MIB)).next_offset
+            previous = offset
+            offset = (await reader.fetch(0, offset, MIB)).next_offset
             assert previous < offset <= RECORDS
 
 
@@ -197,7 +198,9 @@ def test_tiered_storage_metadata_topic_is_protected_from_changes(real: Real) -> 
 def test_topic_deletion_plan_treats_an_empty_group_with_a_recent_commit_as_active(
     real: Real, topic: str
 ) -> None:
-    writer, job, left = Writer(real), f"job-{topic}", f"left-{topic}"
+    writer = Writer(real)
+    job = f"job-{topic}"
+    left = f"left-{topic}"
     writer.topic(topic, ages_s=[2 * DAY_S] * RECORDS)
     settings = {"bootstrap.servers": real.cluster.bootstrap_servers, "auto.offset.reset": "earliest"}
     with closing(Consumer({**settings, "group.id": left})) as member:
@@ -223,7 +226,8 @@ def test_lagging_group_is_reported_as_stopped_once_its_last_commit_is_several_mi
     real: Real, topic: str
 ) -> None:
     """Its next record is two hours old, but the group is dated by its last commit."""
-    writer, key = Writer(real), f"group-behind:{topic}"
+    writer = Writer(real)
+    key = f"group-behind:{topic}"
     writer.topic(topic, ages_s=[2 * HOUR_S] * RECORDS)
     writer.commit(topic, topic, 5)
     committed_at = time.time()

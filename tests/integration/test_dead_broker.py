@@ -27,7 +27,8 @@ class Outages:
     """Injects one fault at a time, and keeps every state until the cluster has recovered."""
 
     def __init__(self, sandbox: Sandbox, live: Live) -> None:
-        self.sandbox, self.live = sandbox, live
+        self.sandbox = sandbox
+        self.live = live
         self.seen: list[tuple[float, ClusterState]] = []
         live.on_state = lambda state: self.seen.append((time.time(), state))
 

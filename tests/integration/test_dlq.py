@@ -68,7 +68,8 @@ def fill(real: Real, dlq: str, target: str, count: int) -> list[Written]:
 def test_dlq_redrive_finds_the_source_topic_in_spring_or_quarkus_or_kafka_streams_headers(
     real: Real, new_topic: NewTopic
 ) -> None:
-    servers, dlq = real.cluster.bootstrap_servers, new_topic(2)
+    servers = real.cluster.bootstrap_servers
+    dlq = new_topic(2)
     writers = {new_topic(2): spring_headers, new_topic(2): quarkus_headers, new_topic(2): streams_headers}
     counts = dict(zip(writers, (5, 3, 2), strict=True))
     originals = [
@@ -83,7 +84,8 @@ def test_dlq_redrive_finds_the_source_topic_in_spring_or_quarkus_or_kafka_stream
         write(
             servers, (Written(dlq, 0, b"k%d" % n, b"\0%d" % n, (*own, *one)) for n, one in enumerate(headers))
         )
-    group, first = f"reports-{uuid4().hex[:8]}", next(iter(writers))
+    group = f"reports-{uuid4().hex[:8]}"
+    first = next(iter(writers))
     reader = Consumer({"bootstrap.servers": servers, "group.id": group})
     retry_transient(lambda: reader.commit(offsets=[TopicPartition(first, 1, 1)], asynchronous=False))
     reader.close()
@@ -131,7 +133,9 @@ def test_topic_describe_recognizes_a_dead_letter_topic_by_its_name_or_record_hea
 def test_dlq_redrive_delivers_exactly_once_if_ktui_is_killed_at_any_step_and_run_again(
     real: Real, new_topic: NewTopic
 ) -> None:
-    servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
+    servers = real.cluster.bootstrap_servers
+    dlq = new_topic(2)
+    target = new_topic(3)
     due = fill(real, dlq, target, 1_500)
     words = ("dlq", "send-back", dlq, "--rate", "800", "--wait", "0", "--execute")
     for step in STEPS:
@@ -160,8 +164,11 @@ def test_dlq_redrive_delivers_exactly_once_if_ktui_is_killed_at_any_step_and_run
 def test_dlq_redrive_delivers_ten_thousand_records_exactly_once_if_ktui_is_killed_five_times(
     real: Real, new_topic: NewTopic
 ) -> None:
-    servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
-    due, chance = fill(real, dlq, target, 10_000), random.Random(5)
+    servers = real.cluster.bootstrap_servers
+    dlq = new_topic(2)
+    target = new_topic(3)
+    due = fill(real, dlq, target, 10_000)
+    chance = random.Random(5)
     words = ("dlq", "send-back", dlq, "--rate", "2000", "--wait", "0", "--execute")
 
     def noted() -> int:
@@ -191,7 +198,10 @@ def test_dlq_redrive_delivers_ten_thousand_records_exactly_once_if_ktui_is_kille
 def test_dlq_redrive_rehashes_record_keys_if_the_destination_topic_has_gained_partitions(
     real: Real, new_topic: NewTopic
 ) -> None:
-    servers, dlq, target, like = real.cluster.bootstrap_servers, new_topic(1), new_topic(2), new_topic(5)
+    servers = real.cluster.bootstrap_servers
+    dlq = new_topic(1)
+    target = new_topic(2)
+    like = new_topic(5)
     write(servers, (Written(name, -1, b"c%d" % n, b"old") for name in (target, like) for n in range(40)))
     old = read_all(servers, target)
     write(
@@ -212,7 +222,10 @@ def test_dlq_redrive_rehashes_record_keys_if_the_destination_topic_has_gained_pa
 def test_dlq_redrive_requires_an_explicit_destination_if_headers_name_several_source_topics(
     real: Real, new_topic: NewTopic
 ) -> None:
-    servers, dlq, orders, payments = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(1)
+    servers = real.cluster.bootstrap_servers
+    dlq = new_topic(1)
+    orders = new_topic(1)
+    payments = new_topic(1)
     order = Written(orders, 0, b"k", b"the order")
     headers = (*spring_headers(orders, 0, 0, "X", "no", "kafka_"), *spring_headers(payments, 0, 0, "X", "no"))
     write(servers, [order, Written(dlq, 0, b"k", b"the payment", headers)])
@@ -229,7 +242,9 @@ def test_dlq_redrive_requires_an_explicit_destination_if_headers_name_several_so
 def test_dlq_redrive_uses_the_original_partitions_if_the_partition_count_is_unchanged(
     real: Real, new_topic: NewTopic
 ) -> None:
-    servers, dlq, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(12)
+    servers = real.cluster.bootstrap_servers
+    dlq = new_topic(1)
+    target = new_topic(12)
     write(
         servers, (Written(target, -1, b"import-%d" % n, b"old") for n in range(100)), partitioner="consistent"
     )
@@ -250,7 +265,10 @@ def test_dlq_redrive_uses_the_original_partitions_if_the_partition_count_is_unch
 def test_dlq_redrive_requires_the_resend_option_if_the_records_were_already_sent_elsewhere(
     real: Real, new_topic: NewTopic
 ) -> None:
-    servers, dlq, scratch, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(3)
+    servers = real.cluster.bootstrap_servers
+    dlq = new_topic(1)
+    scratch = new_topic(1)
+    target = new_topic(3)
     keys = [b"tenant-%d" % n for n in range(8)]
     write(servers, (Written(target, -1, key, b"old") for key in keys[:6]), partitioner="consistent")
     write(servers, (Written(dlq, 0, key, b"again") for key in keys))
@@ -268,7 +286,9 @@ def test_dlq_redrive_requires_the_resend_option_if_the_records_were_already_sent
 def test_dlq_redrive_in_the_console_stops_midway_when_escape_is_pressed(
     real: Real, new_topic: NewTopic
 ) -> None:
-    servers, target, dlq = real.cluster.bootstrap_servers, new_topic(1), f"billing-{uuid4().hex[:8]}_error"
+    servers = real.cluster.bootstrap_servers
+    target = new_topic(1)
+    dlq = f"billing-{uuid4().hex[:8]}_error"
     real.client.create(dlq, 1, 3)
     records = [Written(target, 0, b"c%d" % n, b'{"order": %d}' % n) for n in range(3_000)]
     write(servers, records)

@@ -66,7 +66,8 @@ def sink(connect: WithConnect, topic: str, converter: str) -> None:
 def test_dlq_redrive_refuses_a_kafka_connect_dead_letter_that_was_already_redriven_twice(
     connect: WithConnect,
 ) -> None:
-    real, servers = connect.real, connect.sandbox.bootstrap_servers
+    real = connect.real
+    servers = connect.sandbox.bootstrap_servers
     real.client.create("orders", 2, 1)
     real.client.create("orders-dlq", 1, 1)
     bad = [Written("orders", n % 2, b"c%d" % n, b"order %d" % n, (TRACE,)) for n in range(7)]
@@ -128,8 +129,11 @@ def reject(member: ShareMember, topic_id: bytes, offsets: range) -> None:
 
 @pytest.mark.parametrize("copies", [False, True], ids=["no copy", "with a copy"])
 def test_share_group_dead_letters_are_redriven_at_most_twice(connect: WithConnect, *, copies: bool) -> None:
-    real, servers, topic = connect.real, connect.sandbox.bootstrap_servers, f"jobs-{uuid.uuid4().hex[:8]}"
-    dlq, group = f"dlq.{topic}", f"workers-of-{topic}"
+    real = connect.real
+    servers = connect.sandbox.bootstrap_servers
+    topic = f"jobs-{uuid.uuid4().hex[:8]}"
+    dlq = f"dlq.{topic}"
+    group = f"workers-of-{topic}"
     real.client.create(topic, 1, 1)
     real.client.create(dlq, 1, 1, settings={"errors.deadletterqueue.group.enable": "true"})
     set_group(servers, group, {
@@ -138,7 +142,8 @@ def test_share_group_dead_letters_are_redriven_at_most_twice(connect: WithConnec
     })  # fmt: skip
     jobs = [Written(topic, 0, b"j%d" % n, b"\xfe%d" % n, (TRACE,)) for n in range(4)]
     write(servers, jobs)
-    topic_id, member = id_of(real, topic), ShareMember(port(real), group, topic)
+    topic_id = id_of(real, topic)
+    member = ShareMember(port(real), group, topic)
     wait_until(lambda: member.assigned() == {topic_id: [0]}, SERVER_PATIENCE_S, "it has the partition")
     reject(member, topic_id, range(4))
     letters = wait_for_records(real, dlq, 4)

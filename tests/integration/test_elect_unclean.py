@@ -163,7 +163,8 @@ def test_unclean_election_plan_predicts_the_number_of_records_that_are_actually_
 def test_unclean_election_plan_warns_if_kafka_will_elect_the_replica_with_the_shorter_log(
     healed: Sandbox, tmp_path: Path
 ) -> None:
-    real, topic = Real.of(healed, tmp_path), unique("loss-by-order")
+    real = Real.of(healed, tmp_path)
+    topic = unique("loss-by-order")
     real.client.create(topic, assignment=[[3, 2, 1]], settings={"min.insync.replicas": "1"})
     with Live(target(healed.bootstrap_servers)) as console:
         for broker, isr in ((2, {1, 2, 3}), (1, {1, 3})):
@@ -195,7 +196,9 @@ def test_unclean_election_for_an_offline_partition_can_be_run_from_the_problems_
     healed: Sandbox, tmp_path: Path
 ) -> None:
     """With min.insync.replicas=2, broker 3 stays eligible on KRaft, where only one topic needs the election."""
-    real, lossy, eligible = Real.of(healed, tmp_path), unique("by-key"), unique("still-eligible")
+    real = Real.of(healed, tmp_path)
+    lossy = unique("by-key")
+    eligible = unique("still-eligible")
     for topic, min_isr in ((lossy, "1"), (eligible, "2")):
         real.client.create(topic, assignment=[[2, 3]], settings={"min.insync.replicas": min_isr})
     command = ktui("-b", healed.bootstrap_servers, "--screen", "problems")

@@ -22,7 +22,9 @@ from tests.support.patience import SERVER_PATIENCE_S
 pytestmark = [pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(900)]
 
 ELECT = ("partition", "elect", "--unclean")
-STOP, KILL, START = FaultAction.STOP, FaultAction.KILL, FaultAction.RESTART
+STOP = FaultAction.STOP
+KILL = FaultAction.KILL
+START = FaultAction.RESTART
 
 
 @contextmanager
@@ -80,7 +82,8 @@ def test_unclean_election_plan_prefers_the_most_recent_log_to_the_longest_log(
 ) -> None:
     """Broker 2 keeps a tail that the next leader never had. An earlier election stages that without a race."""
     topics = newer_first, longer_first = ("newer-first", "longer-first")
-    common, newer = [b"common"] * 10, [b"newer"] * 5
+    common = [b"common"] * 10
+    newer = [b"newer"] * 5
     with three_brokers(sandboxes, mode, tmp_path) as real:
         real.client.create(newer_first, assignment=[[3, 1, 2]])
         real.client.create(longer_first, assignment=[[3, 2, 1]])
@@ -110,7 +113,8 @@ def test_unclean_election_plan_prefers_the_most_recent_log_to_the_longest_log(
 def test_unclean_election_plan_names_the_crashed_brokers_needed_for_a_lossless_recovery(
     sandboxes: SharedSandboxes, tmp_path: Path
 ) -> None:
-    topic, values = "orders", [b"%d" % number for number in range(20)]
+    topic = "orders"
+    values = [b"%d" % number for number in range(20)]
     with three_brokers(sandboxes, SandboxMode.KRAFT, tmp_path) as real:
         real.client.create(topic, assignment=[[3, 1, 2]], settings={"min.insync.replicas": "2"})
         write(real, (topic,), {1, 2, 3}, values[:10])

@@ -49,10 +49,8 @@ class WatchedCluster:
         self.without_z: Options = ("-b", sandbox.bootstrap_servers)
         self.with_z: Options = (*self.without_z, "-z", zookeeper)
         self._client_config = {"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0}
-        client, settings = (
-            Librdkafka(sandbox.bootstrap_servers),
-            {"retention.ms": str(RETENTION_DAYS * 86_400_000)},
-        )
+        client = Librdkafka(sandbox.bootstrap_servers)
+        settings = {"retention.ms": str(RETENTION_DAYS * 86_400_000)}
         client.create(TOPIC, assignment=[[1, 2]], settings=settings)
         assert client.topic(TOPIC)[0].isr == {1}
         self.broker.enable_request_log()

@@ -50,7 +50,8 @@ class Site:
     """One broker with a topic below its min ISR, and the state directory of a user who has run ktui before."""
 
     def __init__(self, sandbox: Sandbox, directory: Path) -> None:
-        self.sandbox, self._directory = sandbox, directory
+        self.sandbox = sandbox
+        self._directory = directory
         self._broker = BrokerProbe(sandbox)
         self._options = ("-b", sandbox.bootstrap_servers)
         self._users = self._blocked = 0
@@ -98,7 +99,8 @@ class Site:
 
     def newly_blocked_handlers(self) -> int:
         """Count the handlers that have blocked since the last call. None is freed while ZooKeeper is down."""
-        before, self._blocked = self._blocked, self._broker.blocked_handlers(of=HANDLERS)
+        before = self._blocked
+        self._blocked = self._broker.blocked_handlers(of=HANDLERS)
         return self._blocked - before
 
     def outages(self) -> Iterator[str]:
@@ -170,7 +172,8 @@ def assert_outage_is_detected(site: Site, outage: str) -> None:
 
 
 def test_no_role_blocks_a_handler_in_any_outage_of_a_plaintext_ensemble(plain_site: Site) -> None:
-    site, read_configs = plain_site, ("config", "get", "--topic", TOPIC, "--timeout", "3")
+    site = plain_site
+    read_configs = ("config", "get", "--topic", TOPIC, "--timeout", "3")
     with site.watch() as running_watch:
         running_watch.wait_for({UNDER_MIN_ISR: 1})
         for outage in site.outages():
@@ -188,7 +191,8 @@ def test_no_role_blocks_a_handler_in_any_outage_of_a_plaintext_ensemble(plain_si
 
 
 def test_no_role_blocks_a_handler_once_a_tls_ensemble_refuses_connections(tls_site: Site) -> None:
-    site, logged = tls_site, len(tls_site.ensemble_log())
+    site = tls_site
+    logged = len(tls_site.ensemble_log())
     for _ in range(3):
         healthy = json.loads(site.run("status", "--json").stdout)
         assert (healthy["counts"]["under_min_isr"], healthy["not_known"]) == (1, [])

@@ -95,7 +95,8 @@ def test_ktui_and_the_kafka_consumer_groups_tool_read_each_others_exported_offse
     group: Group, tmp_path: Path
 ) -> None:
     tool = partial(reset_with_tool, group.real.cluster.bootstrap_servers)
-    other, file = f"{group.name}, too", tmp_path / "offsets.csv"
+    other = f"{group.name}, too"
+    file = tmp_path / "offsets.csv"
     both = ("--group", group.name, "--group", other)
     exported = tool(*both, "--to-earliest", "--topic", group.topic, "--export", "--dry-run")
     file.write_text(exported)

@@ -92,14 +92,17 @@ def redeploy_repeatedly(groups: UnhealthyGroups, name: str, is_over: Event) -> i
 def test_each_kind_of_group_problem_is_listed_with_its_start_time_until_the_group_recovers(
     console: Console, healed: Sandbox, tmp_path: Path, report: Report
 ) -> None:
-    real, is_over = Real.of(healed, tmp_path), Event()
+    real = Real.of(healed, tmp_path)
+    is_over = Event()
     with UnhealthyGroups(healed.bootstrap_servers) as groups, ThreadPoolExecutor(1) as deploying:
-        busy, makes = groups.topic(2), FaultyGroups(groups)
+        busy = groups.topic(2)
+        makes = FaultyGroups(groups)
         groups.write(busy, {0: 5, 1: 5})
         deployments = deploying.submit(redeploy_repeatedly, groups, busy, is_over)
         try:
             ill = [makes.stuck(), makes.losing(), makes.behind(), makes.creeps(), makes.waits()]
-            wanted, began = {row for one in ill for row in one.rows}, time.monotonic()
+            wanted = {row for one in ill for row in one.rows}
+            began = time.monotonic()
             rows = console.wait(
                 "all are ill", lambda rows: all(_has_known_start(rows.get(row)) for row in wanted)
             )

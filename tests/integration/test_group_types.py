@@ -233,7 +233,8 @@ def guarded(real: Real) -> None:
 def test_each_share_and_streams_group_command_needs_exactly_its_documented_acls(
     server: Secured, what: str, command: str
 ) -> None:
-    needs, acls = documented_permissions(what), GuestPermissions(server.at(PLAINTEXT))
+    needs = documented_permissions(what)
+    acls = GuestPermissions(server.at(PLAINTEXT))
     assert needs
     for missing in needs:
         acls.set(needs - {missing})
@@ -285,7 +286,8 @@ def test_lag_diagnosis_of_a_streams_group_reports_a_missing_source_topic_until_i
 def test_group_members_are_listed_with_their_subscriptions(
     real: Real, protocol: str, topic: str, expected: tuple[list[str], str | None]
 ) -> None:
-    name, regex = f"{protocol}-{len(topic)}", expected[1]
+    name = f"{protocol}-{len(topic)}"
+    regex = expected[1]
     settings = {
         "bootstrap.servers": real.cluster.bootstrap_servers,
         "group.id": name,

@@ -96,7 +96,8 @@ def test_shift_of_a_share_group_delivers_no_records_from_before_it_existed(real:
     topic_id = id_of(real, "share")
 
     def first_offset_delivered(partition: int) -> int:
-        member, acquired = ShareMember(port(real), "share", "share"), list[tuple[int, int]]()
+        member = ShareMember(port(real), "share", "share")
+        acquired = list[tuple[int, int]]()
         if partition == 0:  # A later member gets its assignment as it joins.
             wait_until(member.assigned, WITHIN_S, "it has partitions")
 
@@ -129,9 +130,11 @@ def test_reset_of_a_mistyped_group_suggests_the_existing_one(real: Real) -> None
 
 def seed_topic(real: Real, now: int) -> None:
     """Give each partition a record per hour, and delete the oldest. Offsets 15 to 29 exist in all of them."""
-    rng, servers = random.Random(0), {"bootstrap.servers": real.cluster.bootstrap_servers}
+    rng = random.Random(0)
+    servers = {"bootstrap.servers": real.cluster.bootstrap_servers}
     real.client.create("seeded", PARTITIONS)
-    producer, admin = Producer(servers), AdminClient(servers)
+    producer = Producer(servers)
+    admin = AdminClient(servers)
     for index in range(PARTITIONS):
         for offset in range(rng.randrange(30, 50)):
             producer.produce("seeded", b"x", partition=index, timestamp=1000 * (now - (50 - offset) * HOUR_S))
@@ -154,7 +157,8 @@ def commit_seeded(real: Real, *, with_expiring: bool = False) -> bool:
 def test_every_reset_agrees_with_kafkas_tool_on_missing_expired_and_out_of_range_offsets(
     real: Real, tmp_path: Path
 ) -> None:
-    now, file = int(time.time()), tmp_path / "offsets.csv"
+    now = int(time.time())
+    file = tmp_path / "offsets.csv"
     seed_topic(real, now)
     assert not commit_seeded(real, with_expiring=True)
     wait_until(lambda: commit_seeded(real), 60 + WITHIN_S, "the offsets that were not renewed have expired")

@@ -371,7 +371,9 @@ def test_transaction_that_is_not_hanging_cannot_be_aborted_but_its_producer_can_
 def test_fencing_a_producer_does_not_fence_its_successor_with_the_same_transactional_id(
     kafka: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    topic, producers, pause = kafka.topic([1]), list[Producer](), WaitPolicy.pause
+    topic = kafka.topic([1])
+    producers = list[Producer]()
+    pause = WaitPolicy.pause
 
     def start(value: bytes) -> None:
         producer = Producer({"bootstrap.servers": kafka.servers, "transactional.id": topic, "log_level": 0})
@@ -438,7 +440,8 @@ def test_alter_permission_on_the_cluster_allows_aborting_a_transaction_only_sinc
 
 
 def test_ktui_reports_the_same_hanging_transactions_as_kafkas_find_hanging_command(kafka: Cluster) -> None:
-    idle, busy = kafka.topic(), kafka.topic()
+    idle = kafka.topic()
+    busy = kafka.topic()
     kafka.commit_offset(idle, idle, 0)
     kafka.hang(idle)
     kafka.begin(busy, 1, kafka.hang(busy))
@@ -463,8 +466,11 @@ def test_ktui_reports_the_same_hanging_transactions_as_kafkas_find_hanging_comma
 def test_transaction_is_reported_as_hanging_after_an_unclean_election_loses_its_commit_marker(
     kafka: Cluster,
 ) -> None:
-    sandbox, client = kafka.secured.sandbox, kafka.secured.client
-    lossy, offline, live = kafka.topic([1, 2]), kafka.topic([2]), kafka.topic([2])
+    sandbox = kafka.secured.sandbox
+    client = kafka.secured.client
+    lossy = kafka.topic([1, 2])
+    offline = kafka.topic([2])
+    live = kafka.topic([2])
     short = kafka.topic([1, 2], min_isr=2)
     producers = {topic: kafka.init(topic) for topic in (lossy, offline, live, short)}
     for topic, producer in producers.items():

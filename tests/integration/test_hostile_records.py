@@ -116,7 +116,8 @@ def test_control_characters_in_records_never_reach_the_terminal(
 def test_tail_screen_shows_only_the_remaining_records_after_older_records_are_deleted(
     cluster: Sandbox, new_topic: Topics, tmp_path: Path
 ) -> None:
-    empty, late = new_topic(1, 1), new_topic(1, 1, cleanup_policy="compact,delete")
+    empty = new_topic(1, 1)
+    late = new_topic(1, 1, cleanup_policy="compact,delete")
     pen = TrackingProducer(cluster.bootstrap_servers, late)
     for number in range(60):
         pen.write(b"k%d" % (number % 3), b"value-%d" % number)

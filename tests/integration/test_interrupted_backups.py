@@ -79,7 +79,8 @@ def interrupt(terminal: Terminal, way: str, message: str) -> None:
 def test_interrupted_restore_warns_that_the_target_topic_may_be_missing_records(
     real: Real, node: SingleNode, proxy: CuttingProxy, topic: str, way: str
 ) -> None:
-    file, target = str(real.state / "topic.gz"), f"{topic}-v2"
+    file = str(real.state / "topic.gz")
+    target = f"{topic}-v2"
     real.done("topic", "backup", topic, file)
     steps = (("Overview", ":restore\r"), ("Backup file", f"{file}\t{target}\x13"), ("a new topic", "yes\r"))
     with start(real, node) as terminal:

@@ -132,7 +132,8 @@ def test_kerberos_error_explains_what_is_wrong_with_the_keytab_or_the_broker_pri
     def error(client: Path) -> str:
         return kerberized.refused(2, "SASL", client, "topic", "list")
 
-    keytab, missing = running_kdc.keytab_of("advised"), tmp_path / "missing.keytab"
+    keytab = running_kdc.keytab_of("advised")
+    missing = tmp_path / "missing.keytab"
     assert f"{missing}: No such file" in error(keytab_config(kerberized, missing, "advised"))
     assert f"{keytab} has no key for other@" in error(keytab_config(kerberized, keytab, "other"))
     client = keytab_config(kerberized, keytab, "advised", "True")
@@ -196,7 +197,8 @@ def test_watch_command_retries_a_rejected_keytab_on_sigusr1_but_not_on_restart(
 def test_the_console_asks_for_kinit_when_the_ticket_expires(
     running_kdc: Kdc, kerberized: Secured, tmp_path: Path
 ) -> None:
-    keytab, cache = running_kdc.keytab_of("alice"), f"FILE:{tmp_path / 'tickets'}"
+    keytab = running_kdc.keytab_of("alice")
+    cache = f"FILE:{tmp_path / 'tickets'}"
     client = config(kerberized, f'useTicketCache=true ticketCache="{cache}"', "alice")
 
     def kinit(lifetime: str) -> None:

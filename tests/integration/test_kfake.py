@@ -69,7 +69,8 @@ def shell(program: Path, name: str) -> Iterator[Shell]:
 
 
 def test_status_shows_values_as_unknown_if_the_server_does_not_provide_them(shell: Shell, name: str) -> None:
-    status, variant = shell.json("status"), VARIANTS[name]
+    status = shell.json("status")
+    variant = VARIANTS[name]
     assert [(broker["state"], broker["version"]) for broker in status["brokers"]] == [("up", None)] * 3
     assert status["unsupported"] == ["controller", *variant.unsupported]
     assert "controller" in status["not_known"]

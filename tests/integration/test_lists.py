@@ -29,7 +29,8 @@ Brokers = dict[int, tuple[str | None, int, int, int]]
 
 @pytest.fixture
 def topic(healed: Sandbox) -> Iterator[str]:
-    name, client = f"listed-{uuid4().hex[:8]}", Librdkafka(healed.bootstrap_servers)
+    name = f"listed-{uuid4().hex[:8]}"
+    client = Librdkafka(healed.bootstrap_servers)
     client.create(name, assignment=[[1, 2, 3], [2, 3, 1], [3, 1, 2]], settings={"min.insync.replicas": "2"})
     client.create(f"{name}-pair", assignment=[[1, 3], [3, 1]])
     yield name
@@ -49,7 +50,8 @@ def from_kcat(cluster: Sandbox) -> tuple[Brokers, Partitions]:
         for topic in seen["topics"]
         for row in topic["partitions"]
     }
-    addresses, rows = {each["id"]: each["name"] for each in seen["brokers"]}, partitions.values()
+    addresses = {each["id"]: each["name"] for each in seen["brokers"]}
+    rows = partitions.values()
     brokers = {
         broker: (
             addresses.get(broker),

@@ -55,7 +55,8 @@ class Session:
     """A ktui process with its own state directory, behind a proxy that counts its requests."""
 
     def __init__(self, stack: ExitStack, sandbox: Sandbox, state: Path, *arguments: str) -> None:
-        self._state, self._link = state, stack.enter_context(SlowLink())
+        self._state = state
+        self._link = stack.enter_context(SlowLink())
         self._link.route(sandbox.bootstrap_controllers)
         command = ktui(*arguments, "-b", self._link.route(sandbox.bootstrap_servers))
         self.terminal = stack.enter_context(Terminal(command, env={"XDG_STATE_HOME": str(state)}))
@@ -64,7 +65,8 @@ class Session:
 
     def sample(self) -> Usage:
         assert self.terminal.poll() is None, self.terminal.screen()
-        process, now = psutil.Process(self.terminal.pid), time.monotonic()
+        process = psutil.Process(self.terminal.pid)
+        now = time.monotonic()
         usage = Usage(
             round(process.memory_info().rss / 1e6, 1),
             process.num_threads(),
@@ -142,7 +144,8 @@ def use_for_a_minute(console: Terminal, metrics_address: str) -> None:
 
 
 def test_resource_usage_of_a_console_and_a_watcher_levels_off(tmp_path: Path, report: Report) -> None:
-    is_over, address = Event(), f"127.0.0.1:{free_port()}"
+    is_over = Event()
+    address = f"127.0.0.1:{free_port()}"
     with ExitStack() as stack:
         sandbox = stack.enter_context(production_cluster(SandboxMode.KRAFT, tmp_path / "cluster"))
         stack.enter_context(Workload(sandbox, TIMEOUT_S))

@@ -23,7 +23,10 @@ KINDS: Final = [
     pytest.param(SandboxMode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
     pytest.param(SandboxMode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
 ]
-CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, ALTER_CONFIGS = 19, 20, 37, 44
+CREATE_TOPICS = 19
+DELETE_TOPICS = 20
+CREATE_PARTITIONS = 37
+ALTER_CONFIGS = 44
 
 
 @dataclass

@@ -71,7 +71,8 @@ def test_state_read_from_the_metadata_log_matches_broker_metadata_after_topic_ch
 ) -> None:
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)
-        responses, stood = full_metadata_requests(live), collect_states(live)
+        responses = full_metadata_requests(live)
+        stood = collect_states(live)
         changes.run(15)
         wait_until_equal(live, cluster)
         if LogState.STALE not in stood:
@@ -86,7 +87,8 @@ def test_state_read_from_the_metadata_log_stays_correct_after_a_broker_and_a_con
 ) -> None:
     with Live(log_target(healed)) as live:
         live.wait(is_followed, 60)
-        responses, stood = full_metadata_requests(live), collect_states(live)
+        responses = full_metadata_requests(live)
+        stood = collect_states(live)
         work.run(20)
         wait_until_equal(live, healed)
         healed.inject_fault(FaultAction.KILL, "broker-2")

@@ -74,7 +74,8 @@ def test_metadata_log_reader_reports_a_gap_if_it_falls_behind_the_log_start_offs
         live.wait(is_followed)
         log = live.feed.cluster.sources[0]
         assert log is not None
-        follow, events = log._follower.follow, collect_events(live)
+        follow = log._follower.follow
+        events = collect_events(live)
 
         is_suspended = threading.Event()
 

@@ -54,7 +54,8 @@ class Facts(NamedTuple):
 
 def read_truth(cluster: Upgrading) -> Facts:
     """Read ZooKeeper while it has brokers, and otherwise the quorum and a KRaft broker."""
-    sandbox, leader = cluster.sandbox, None
+    sandbox = cluster.sandbox
+    leader = None
     nodes = sandbox.status().nodes
     brokers = {node.id for node in nodes if node.role is Role.BROKER and node.state is NodeState.RUNNING}
     for node in (node for node in nodes if node.role is Role.CONTROLLER):
@@ -77,7 +78,8 @@ def differences(**pairs: tuple[object, object]) -> Iterator[str]:
 
 def check_feed(live: Live, truth: Facts, retention_ms: int) -> Iterator[str]:
     """Check the state that an open console displays."""
-    snapshot, problems = live.snapshot, live.feed.cluster_state.problems
+    snapshot = live.snapshot
+    problems = live.feed.cluster_state.problems
     if (topic := snapshot.topics.get(TOPIC)) is None:
         yield "the topic is missing"
         return
@@ -140,8 +142,11 @@ class Observers:
     """The consoles and watchers that stay open, and the commands that run anew in each phase."""
 
     def __init__(self, cluster: Upgrading, home: Path, stack: ExitStack) -> None:
-        self.cluster, self.mismatches, self._retention_ms = cluster, list[str](), 10**9
-        servers, ensemble = cluster.sandbox.bootstrap_servers, str(cluster.sandbox.zookeeper)
+        self.cluster = cluster
+        self.mismatches = list[str]()
+        self._retention_ms = 10**9
+        servers = cluster.sandbox.bootstrap_servers
+        ensemble = str(cluster.sandbox.zookeeper)
         self._options = {
             "-b": ("-b", servers),
             "-z": ("-z", ensemble),
@@ -151,7 +156,8 @@ class Observers:
         self._terminal = stack.enter_context(
             Terminal(ktui("-z", ensemble, "--screen", "brokers"), columns=200)
         )
-        self._feeds, self._watchers = {}, {}
+        self._feeds = {}
+        self._watchers = {}
         for way, options in self._options.items():
             config = target(
                 servers if "-b" in options else None, zookeeper=ensemble if "-z" in options else None
@@ -239,7 +245,8 @@ def test_commands_consoles_and_watchers_follow_a_migration_and_its_rollback(
     spec = SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=2)
     with running(spec) as cluster, ExitStack() as stack:
         cluster.client.create(TOPIC, assignment=[[1, 2], [2, 1]])
-        sandbox, seen = cluster.sandbox, Observers(cluster, tmp_path, stack)
+        sandbox = cluster.sandbox
+        seen = Observers(cluster, tmp_path, stack)
         seen.compare("before", "zookeeper")
         migrate(sandbox, skipping=["broker-2"])
         seen.compare("one broker prepared", "zookeeper")

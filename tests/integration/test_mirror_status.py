@@ -115,7 +115,8 @@ def commit(real: Real, group: str, topic: str, offset: int) -> None:
 
 def consume_after_failover(real: Real, group: str, topic: str) -> list[int]:
     """Join the group on the target, and return the numbers that it reads up to the end of the copy."""
-    end, numbers = real.bounds(topic)[1], []
+    end = real.bounds(topic)[1]
+    numbers = []
     consumer = Consumer(
         {"bootstrap.servers": real.cluster.bootstrap_servers, "group.id": group, "enable.auto.commit": False}
     )
@@ -183,7 +184,8 @@ def change_source_while_stopped(source: Real) -> None:
 
 
 def play_outage(pair: TwoProfiles, directory: Path) -> Outage:
-    source, target = pair.source, pair.target
+    source = pair.source
+    target = pair.target
     fill_source(source)
     with mirror_maker(source, target, directory, TOPICS):
         for group in ("billing", "audit", "mixed"):
@@ -366,7 +368,8 @@ def test_mirror_status_picks_the_right_flow_if_the_target_mirrors_a_topic_from_t
     pair: TwoProfiles,
 ) -> None:
     """The target also copies `clicks` from `us`, and the source is also copied, further, to `archive`."""
-    now_ms, clicks = round(time.time() * 1000), [(b"k", b"v")] * 100
+    now_ms = round(time.time() * 1000)
+    clicks = [(b"k", b"v")] * 100
     write(pair.source, "clicks", clicks, now_ms)
     write(pair.source, "mm2-offset-syncs.hub.internal", [sync_record("clicks", 0, 59, 59)])
     write(pair.source, "mm2-offset-syncs.archive.internal", [sync_record("clicks", 0, 99, 99)])

@@ -103,7 +103,8 @@ def test_abort_is_never_suggested_for_a_live_transaction(broker: Secured, topic:
     add_acl(broker, "--operation", "Read", "--topic", topic, "--group", topic)
     with closing(Transaction(broker.at(PLAINTEXT), topic)) as transaction:
         transaction.begin({0: 2, 1: 2})
-        visible, hidden = cause(broker, topic), cause(broker, topic, as_guest=True)
+        visible = cause(broker, topic)
+        hidden = cause(broker, topic, as_guest=True)
         assert ABORT not in visible["evidence"] + hidden["evidence"]
         assert (visible["transaction_status"], hidden["transaction_status"]) == ("live", "unknown")
         assert "needs Describe on" in hidden["evidence"]

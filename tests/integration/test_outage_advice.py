@@ -189,7 +189,8 @@ def test_advice_restores_the_control_plane_before_a_broker(outage: Outage) -> No
 
 @pytest.mark.usefixtures("with_elr")
 def test_min_isr_is_not_changed_while_an_offline_partition_needs_its_elr(outage: Outage) -> None:
-    real, topic = outage.real, ("--topic", outage.topic)
+    real = outage.real
+    topic = ("--topic", outage.topic)
     outage.create([2, 3], min_isr=2)
     outage.lose_broker(3, FaultAction.STOP)
     outage.run_review_commands()
@@ -233,7 +234,8 @@ def test_reassignment_is_not_cancelled_while_that_would_elect_a_stale_replica(ou
 
 
 def test_only_in_sync_replica_is_not_dropped_with_its_reassignment(outage: Outage) -> None:
-    real, move = outage.real, ("partition", "reassign", "--no-wait", "--execute", *NO_LIMIT, "--move")
+    real = outage.real
+    move = ("partition", "reassign", "--no-wait", "--execute", *NO_LIMIT, "--move")
     if not real.cluster.zookeeper:
         skip_inapplicable("a KRaft controller refuses this by itself")
     outage.create([2, 3], min_isr=1)

@@ -24,7 +24,9 @@ pytestmark = [pytest.mark.dedicated_controllers, pytest.mark.matrix, pytest.mark
 @pytest.mark.parametrize("seed", [1, 2])
 def test_past_has_the_injected_restarts_at_their_times_and_no_others(healed: Sandbox, seed: int) -> None:
     client = AdminClient({"bootstrap.servers": healed.bootstrap_servers, "log_level": 0})
-    dice, name, began = Random(seed), f"past-{uuid.uuid4().hex[:8]}", time.time()
+    dice = Random(seed)
+    name = f"past-{uuid.uuid4().hex[:8]}"
+    began = time.time()
     client.create_topics([NewTopic(name, 3, replication_factor=3)])[name].result(SERVER_PATIENCE_S)
 
     def wait_for_isrs(size: int, witness: int) -> None:
@@ -55,7 +57,8 @@ def test_past_has_the_injected_restarts_at_their_times_and_no_others(healed: San
         dated = ((each, datetime.fromisoformat(each["at"]).timestamp()) for each in events)
         return [(each["broker"], at) for each, at in dated if each["kind"] in kinds and at > began]
 
-    losses, returns = found("broker-fenced"), found("broker-joined", "broker-restarted")
+    losses = found("broker-fenced")
+    returns = found("broker-joined", "broker-restarted")
     if healed.zookeeper:  # A znode has only the last registration.
         outages = sorted({outage[0]: outage for outage in outages}.values(), key=lambda outage: outage[1])
         assert losses == []

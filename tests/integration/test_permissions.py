@@ -370,7 +370,8 @@ def interrupt_a_balance(guest: Guest) -> None:
 
 @pytest.mark.kraft
 def test_partition_balance_needs_exactly_its_documented_permissions(guest_of_two_brokers: Guest) -> None:
-    guest, client = guest_of_two_brokers, guest_of_two_brokers.secured.client
+    guest = guest_of_two_brokers
+    client = guest_of_two_brokers.secured.client
     needs = {
         RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title()))
         for grant in BALANCE_PERMISSIONS

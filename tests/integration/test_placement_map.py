@@ -20,7 +20,8 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(600)]
 
-BROKERS, VICTIM = (1, 2, 3), 2
+BROKERS = (1, 2, 3)
+VICTIM = 2
 ASSIGNMENTS = {
     "elsewhere": [[1, 3], [3, 1]],
     "replicated": [[1, 2, 3], [2, 3, 1], [3, 1, 2], [2, 1, 3]],
@@ -59,7 +60,8 @@ async def agreed_map(
     deadline = asyncio.get_running_loop().time() + SERVER_PATIENCE_S
     while True:
         seen = await asyncio.to_thread(client.metadata)
-        drawn, expected = drawn_cells(pilot), {name: expected_cells(seen, name) for name in ASSIGNMENTS}
+        drawn = drawn_cells(pilot)
+        expected = {name: expected_cells(seen, name) for name in ASSIGNMENTS}
         is_settled = set(seen.brokers) == up and all(
             each.isr == up for each in seen.of_topic("replicated").values()
         )
@@ -75,7 +77,8 @@ async def test_replica_placement_map_matches_the_metadata_after_a_broker_is_kill
 ) -> None:
     sandboxes.stop()
     with running(SandboxSpec(mode, tmp_path / "kafka", 3, 1)) as cluster:
-        client, sandbox = cluster.client, cluster.sandbox
+        client = cluster.client
+        sandbox = cluster.sandbox
         for name, assignment in ASSIGNMENTS.items():
             client.create(name, assignment=assignment)
         feed = Feed(target(sandbox.bootstrap_servers, zookeeper=sandbox.zookeeper))

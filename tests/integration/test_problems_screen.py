@@ -56,7 +56,8 @@ def test_killed_broker_is_reported_as_critical_if_it_leaves_partitions_offline(
     watcher: Watcher, alone: str
 ) -> None:
     """Other tests' topics may also have partitions only on this broker."""
-    cluster, partitions = watcher.real.cluster, watcher.real.client.metadata().partitions
+    cluster = watcher.real.cluster
+    partitions = watcher.real.client.metadata().partitions
     lost = [topic for (topic, _), seen in partitions.items() if seen.replicas == (3,)]
     killed_at = time.time()
     cluster.inject_fault(FaultAction.KILL, "broker-3")
@@ -110,7 +111,8 @@ def test_problem_list_shows_only_cluster_unreachable_after_all_brokers_die(
 def test_losing_one_of_three_controllers_is_a_warning_and_losing_two_is_critical(
     watcher: Watcher, alone: str
 ) -> None:
-    cluster, first = watcher.real.cluster, watcher.live.snapshot.controller
+    cluster = watcher.real.cluster
+    first = watcher.live.snapshot.controller
     assert first is not None
     others = [number for number in (101, 102, 103) if number != first.id]
     cluster.inject_fault(FaultAction.KILL, f"controller-{first.id}")
@@ -140,7 +142,8 @@ def test_zookeeper_outage_is_critical_in_an_open_console_even_though_producers_c
     healed: Sandbox, new_topic: Callable[..., str], tmp_path: Path, report: Report
 ) -> None:
     assert healed.zookeeper is not None
-    of, topic = target(healed.bootstrap_servers, zookeeper=healed.zookeeper), new_topic()
+    of = target(healed.bootstrap_servers, zookeeper=healed.zookeeper)
+    topic = new_topic()
     for watcher in watching(healed, of, tmp_path, report, "-z", healed.zookeeper):
         healed.inject_fault(FaultAction.KILL, "zookeeper-1")
         watcher.wait("ZooKeeper is killed", "red zookeeper-unreachable")

@@ -69,7 +69,8 @@ def test_form_writes_pasted_text_unchanged_and_the_filter_finds_only_that_key(
     topic: OwnTopic, seed: int
 ) -> None:
     chance = Random(seed)
-    key, header = f"k\x1b]0;owned\x07\n{random_text(chance, 200)}", random_text(chance, 500)
+    key = f"k\x1b]0;owned\x07\n{random_text(chance, 200)}"
+    header = random_text(chance, 500)
     value = f"wanted\n{random_text(chance, 50_000)}\n{random_text(chance, 49_990)}\n"
     with start(topic, "--screen", "tail", "--topic", topic.topic) as terminal:
         terminal.wait_for("New records will appear here.", WITHIN_S)

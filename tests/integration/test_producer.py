@@ -41,7 +41,8 @@ def values(real: Real, topic: str) -> list[bytes | None]:
 
 def write_dead_letters(real: Real, dlq: str, target: str) -> None:
     """Write four dead letters for two partitions. The second one is two hours old."""
-    producer, now = Producer({"bootstrap.servers": real.cluster.bootstrap_servers}), round(time.time() * 1000)
+    producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers})
+    now = round(time.time() * 1000)
     for number, value in enumerate((b"a", b"old", b"b", b"c")):
         headers = list(connect_headers(target, number % 2, number, "X", "no"))
         producer.produce(dlq, value, headers=headers, timestamp=now - 2 * HOUR_MS * (value == b"old"))
@@ -51,7 +52,8 @@ def write_dead_letters(real: Real, dlq: str, target: str) -> None:
 def test_dlq_redrive_with_keep_timestamp_skips_a_record_that_is_too_old_for_the_destination(
     real: Real, new_topic: NewTopic
 ) -> None:
-    dlq, target = new_topic(), new_topic(2, message_timestamp_before_max_ms=str(HOUR_MS))
+    dlq = new_topic()
+    target = new_topic(2, message_timestamp_before_max_ms=str(HOUR_MS))
     write_dead_letters(real, dlq, target)
     words = ("dlq", "send-back", dlq, "--wait", "0", "--no-transactions", "--execute")
     for code in (4, 1):
@@ -66,11 +68,13 @@ def test_dlq_redrive_with_keep_timestamp_skips_a_record_that_is_too_old_for_the_
 async def test_dlq_redrive_sends_the_other_records_exactly_once_if_the_broker_rejects_one_record(
     real: Real, new_topic: NewTopic, without_transactions: bool
 ) -> None:
-    dlq, target = new_topic(), new_topic(2, replicas=1)
+    dlq = new_topic()
+    target = new_topic(2, replicas=1)
     write_dead_letters(real, dlq, target)
     change = SendBack(dlq, wait_s=0, keeps_timestamp=True, without_transactions=without_transactions)
     async with real.operator() as operator:
-        first, second = await operator.plan(change), await operator.plan(change)
+        first = await operator.plan(change)
+        second = await operator.plan(change)
         limit = f"message.timestamp.before.max.ms={HOUR_MS}"
         await asyncio.to_thread(real.done, "config", "set", "--topic", target, limit)
         outcome = await operator.apply(first, typed="yes")
@@ -84,7 +88,8 @@ async def test_dlq_redrive_sends_the_other_records_exactly_once_if_the_broker_re
 def test_dlq_redrive_compresses_a_record_that_would_otherwise_exceed_max_message_bytes(
     real: Real, new_topic: NewTopic
 ) -> None:
-    dlq, target = new_topic(), new_topic(max_message_bytes="20000")
+    dlq = new_topic()
+    target = new_topic(max_message_bytes="20000")
     headers = connect_headers(target, 0, 0, "X", "no")
     letters = [Written(dlq, 0, b"k", value, headers) for value in (b"small", LARGE, os.urandom(30_000))]
     write(real.cluster.bootstrap_servers, letters, **ZSTD)
@@ -109,7 +114,8 @@ def test_produce_compresses_a_record_that_would_otherwise_exceed_max_message_byt
 def test_console_can_resend_a_record_that_fits_in_max_message_bytes_only_when_compressed(
     real: Real, new_topic: NewTopic
 ) -> None:
-    servers, topic = real.cluster.bootstrap_servers, new_topic(max_message_bytes="20000")
+    servers = real.cluster.bootstrap_servers
+    topic = new_topic(max_message_bytes="20000")
     value = b"in stock, " * 4_000
     write(servers, [Written(topic, 0, b"k", value)], **ZSTD)
     command = ktui("-b", servers, "--screen", "tail", "--topic", topic)
@@ -125,7 +131,8 @@ def test_console_can_resend_a_record_that_fits_in_max_message_bytes_only_when_co
 def test_produce_writes_each_record_exactly_once_if_quota_throttling_outlasts_the_timeout(
     real: Real, new_topic: NewTopic
 ) -> None:
-    topic, lines = new_topic(replicas=1), [f"{number:01000}" for number in range(200)]
+    topic = new_topic(replicas=1)
+    lines = [f"{number:01000}" for number in range(200)]
     real.done("quota", "set", "--client", "ktui", "--producer-rate", "8000")
     try:
         real.done("produce", topic, "--timeout", "3", typed="\n".join(lines))

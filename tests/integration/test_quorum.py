@@ -50,7 +50,8 @@ def traffic(real: Real, replicas: int) -> Iterator[None]:
         "enable.idempotence": True,
         "log_level": 0,
     }
-    producer, is_over = Producer(settings), Event()
+    producer = Producer(settings)
+    is_over = Event()
     errors: list[object] = []
 
     def produce() -> None:
@@ -89,7 +90,8 @@ def wait_for_voters(real: Real, expected: set[int]) -> dict[str, Any]:
     output = subprocess.run(
         command, capture_output=True, text=True, timeout=SERVER_PATIENCE_S, check=True
     ).stdout
-    theirs, ours = dict(line.split(":", 1) for line in output.splitlines() if ":" in line), described(real)
+    theirs = dict(line.split(":", 1) for line in output.splitlines() if ":" in line)
+    ours = described(real)
     assert (ours["leader"], ours["epoch"]) == (int(theirs["LeaderId"]), int(theirs["LeaderEpoch"]))
     for role in ("voters", "observers"):
         listed = json.loads(theirs[f"Current{role.title()}"])
@@ -171,10 +173,8 @@ def test_quorum_remove_is_refused_only_if_the_quorum_would_lose_its_majority(tmp
 
 def test_each_quorum_command_needs_exactly_its_documented_permission(tmp_path: Path) -> None:
     with running(tmp_path, 1, 3, security=SandboxSecurity.ALL) as real:
-        secured, rights = (
-            Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path),
-            GuestPermissions(real.cluster.bootstrap_servers),
-        )
+        secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path)
+        rights = GuestPermissions(real.cluster.bootstrap_servers)
         quorum = wait_for_voters(real, {101, 102, 103})
         voter = next(each for each in quorum["voters"] if each["id"] != quorum["leader"])
         node = str(voter["id"])

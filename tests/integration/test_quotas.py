@@ -27,7 +27,8 @@ def real(cluster: Sandbox, tmp_path: Path) -> Iterator[Real]:
     made = Real.of(cluster, tmp_path)
     yield made
     for quota in listed(made):
-        entity, limits = quota["entity"], dict.fromkeys(quota["limits"])
+        entity = quota["entity"]
+        limits = dict.fromkeys(quota["limits"])
         plan = SetQuota(entity, limits)
         made.done(*OPERATIONS_BY_NAME["set-quota"].command_args(plan))
 
@@ -100,7 +101,8 @@ def test_commands_that_read_records_report_throttling_if_a_batch_exceeds_the_con
 ) -> None:
     """A broker never serves a batch that is larger than ten seconds of the quota."""
     topic = new_topic(3, 1)
-    pen, group = TrackingProducer(real.cluster.bootstrap_servers, topic), f"{topic}-readers"
+    pen = TrackingProducer(real.cluster.bootstrap_servers, topic)
+    group = f"{topic}-readers"
     for partition in range(3):
         pen.write(
             b"k", b"x" * size, connect_headers("orders", 0, 0, "DataException", "bad"), partition=partition

@@ -20,13 +20,15 @@ from tests.support.shards import TESTS
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft]
 
-LONG_RUNS, LONG_RUN_ACTIONS = 10, 2_000
+LONG_RUNS = 10
+LONG_RUN_ACTIONS = 2_000
 LONG_NAME = "prod.payments.eu-west-1.settlement-events-enriched-by-risk.v2"
 
 
 def fill(address, topic):
     """Write records, and return a group that has read some of them."""
-    producer, group = Producer({"bootstrap.servers": address}), f"{topic}.consumer"
+    producer = Producer({"bootstrap.servers": address})
+    group = f"{topic}.consumer"
     for number in range(200):
         producer.produce(topic, json.dumps({"n": number}), f"k{number % 7}", number % 3)
     assert producer.flush(SERVER_PATIENCE_S) == 0
@@ -46,7 +48,8 @@ def fill(address, topic):
 
 def play(sandbox, topic, directory, **options):
     """Run the program in a new directory, and return the dialogs that it reached."""
-    address, nodes = sandbox.bootstrap_servers, sandbox.status().nodes
+    address = sandbox.bootstrap_servers
+    nodes = sandbox.status().nodes
     ports = [port for node in nodes for port in (node.port, node.controller_port) if port]
     run = Run(address=address, ports=ports, topic=topic, group=fill(address, topic), **options)
     directory.mkdir()

@@ -46,7 +46,8 @@ RECORDS: Final = 2
 @pytest.fixture
 def names(cluster: Sandbox) -> Iterator[dict[str, str]]:
     """Create a topic with six partitions for each rate, keyed by the rate's name."""
-    suffix, client = uuid4().hex[:8], Librdkafka(cluster.bootstrap_servers)
+    suffix = uuid4().hex[:8]
+    client = Librdkafka(cluster.bootstrap_servers)
     made = {speed: f"{speed}-{suffix}" for speed in RATES}
     for name in made.values():
         client.create(name, 6, 3)
@@ -79,7 +80,8 @@ def test_message_rate_samples_add_up_to_the_number_of_records_produced(
         topics = live.rates.topics
     frames = topics.tiers[0]
     for name, rate in rates.items():
-        slot, total = topics.slots[name], producers.acknowledged[name].counts[-1]
+        slot = topics.slots[name]
+        total = producers.acknowledged[name].counts[-1]
         values = [frame.value(slot) for frame in frames]
         # A machine that stalls for seconds leaves a gap, so the count can be too low, but never too high.
         has_gap = None in values[values.index(0.0) :]
@@ -134,7 +136,8 @@ def _is_measured(
 ) -> None:
     assert not found.faults
     for name, produced in acknowledged.items():
-        truth, rate = produced.between(*clocks) / (clocks[1] - clocks[0]), found.topics[name]
+        truth = produced.between(*clocks) / (clocks[1] - clocks[0])
+        rate = found.topics[name]
         assert rate.messages_per_s is not None
         assert is_close(rate.messages_per_s * SPAN_S, truth * SPAN_S), (name, rate, truth)
         assert rate.bytes_per_s is not None
@@ -168,7 +171,8 @@ def _has_the_steps(
 def test_message_rate_history_has_gaps_only_for_topics_led_by_a_hung_or_killed_broker(
     healed: Sandbox, names: Mapping[str, str]
 ) -> None:
-    client, suffix = Librdkafka(healed.bootstrap_servers), uuid4().hex[:8]
+    client = Librdkafka(healed.bootstrap_servers)
+    suffix = uuid4().hex[:8]
     single = {broker: f"on-{broker}-{suffix}" for broker in (1, 2, 3)}
     for broker, name in single.items():
         client.create(name, assignment=[[broker]])
@@ -226,7 +230,8 @@ def _kill(healed: Sandbox, live: Watched, name: str, single: str) -> None:
     live.wait(_is_in_sync, 60)
     assert [value for gap, value in pairs() if gap is None and value is not None]
     assert all(value is None or value >= 0 for value, _ in pairs())
-    rates, written = live.rates.topics, producers.acknowledged[name].counts[-1]
+    rates = live.rates.topics
+    written = producers.acknowledged[name].counts[-1]
     assert counted(rates.tiers[0], rates.slots[name]) <= (1 + TOLERANCE) * written + RECORDS, "no spike"
 
 
@@ -234,7 +239,8 @@ def _kill(healed: Sandbox, live: Watched, name: str, single: str) -> None:
 def test_message_rate_neither_spikes_nor_goes_negative_after_record_deletion_or_topic_recreation(
     cluster: Sandbox,
 ) -> None:
-    name, client = f"harmed-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
+    name = f"harmed-{uuid4().hex[:8]}"
+    client = Librdkafka(cluster.bootstrap_servers)
     settings = {"cleanup.policy": "compact,delete", "segment.ms": "1000", "retention.ms": "1000"}
     client.create(name, 2, 3, settings=settings)
     with watch(cluster) as live:
@@ -261,7 +267,8 @@ def test_message_rate_neither_spikes_nor_goes_negative_after_record_deletion_or_
 
 @pytest.mark.matrix
 def test_log_compaction_does_not_affect_message_rates(cluster: Sandbox) -> None:
-    name, client = f"compacted-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
+    name = f"compacted-{uuid4().hex[:8]}"
+    client = Librdkafka(cluster.bootstrap_servers)
     settings = {"cleanup.policy": "compact", "segment.ms": "500", "min.cleanable.dirty.ratio": "0.01"}
     client.create(name, 2, 3, settings=settings)
     written = 0

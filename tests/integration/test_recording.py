@@ -79,7 +79,8 @@ def until_same(
     try:
         until(lambda: recorder.has(lambda s: fact(s) and stable_fields(s) == stable_fields(live.snapshot)))
     except AssertionError:
-        recorded, lived = stable_fields(end_of(recorder.path).snapshot), stable_fields(live.snapshot)
+        recorded = stable_fields(end_of(recorder.path).snapshot)
+        lived = stable_fields(live.snapshot)
         differing = {key: (recorded[key], lived[key]) for key in lived if recorded[key] != lived[key]}
         pytest.fail(f"{recorder.stderr_path.read_text()}; recorded and live differ: {differing}")
 
@@ -186,7 +187,8 @@ def test_recording_made_by_the_console_includes_group_lag_and_connector_failures
 
         def is_recorded() -> bool:
             shown = end_of(tmp_path).shown
-            detail, wrong = shown.groups().details.get(name), shown.problems() or NOT_CHECKED
+            detail = shown.groups().details.get(name)
+            wrong = shown.problems() or NOT_CHECKED
             # The member may meet its record before or after it has read the other partition.
             lags = {part.index: part.lag for part in (detail and detail.parts) or ()}
             is_read = lags.get(1) == 13 and bool(detail.seen and detail.seen.members)
@@ -217,7 +219,8 @@ def test_replaying_metadata_log_files_from_disk_reproduces_the_current_cluster_s
             def is_the_same(folder: Path = folder) -> bool:
                 player = Player(MetadataLogTape(folder))
                 player.seek(player.tape.ends_at)
-                reported, now = stable_fields(player.snapshot), stable_fields(live.snapshot)
+                reported = stable_fields(player.snapshot)
+                now = stable_fields(live.snapshot)
                 tables = {name: topic[::2] for name, topic in reported["topics"].items()}
                 lived = {name: topic[::2] for name, topic in now["topics"].items()}
                 return reported["cluster"] == now["cluster"] and (reported["brokers"], tables) == (
@@ -244,7 +247,8 @@ def test_recording_matches_the_live_state_after_two_minutes_of_faults(
 
 def inject_faults_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Recorder) -> None:
     """Inject faults for about this long, comparing the recorded and live state after each."""
-    rng, ends_at = random.Random(5), time.monotonic() + seconds
+    rng = random.Random(5)
+    ends_at = time.monotonic() + seconds
     nodes = [node.name for node in sandbox.status().nodes if node.name.startswith(("broker", "controller"))]
     admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
     number = 0

@@ -98,7 +98,9 @@ class Run:
     """Injects faults, and keeps what the recording showed at certain times."""
 
     def __init__(self, busy: WithConnect, live: Live, recorder: Recorder) -> None:
-        self.busy, self.live, self.recorder = busy, live, recorder
+        self.busy = busy
+        self.live = live
+        self.recorder = recorder
         self.moments: list[tuple[float, dict[str, Any]]] = []
         self.faults = 0
         self._rng = random.Random(5)
@@ -124,7 +126,8 @@ class Run:
 
     def inject_and_recover(self) -> None:
         """Inject a fault into one node, usually a broker, and wait until the cluster has recovered."""
-        sandbox, rng = self.busy.sandbox, self._rng
+        sandbox = self.busy.sandbox
+        rng = self._rng
         others = [node.name for node in sandbox.status().nodes if node.name not in NODES]
         node = rng.choice((*NODES, *NODES, *others))
         fault, cure = rng.choice(
@@ -153,7 +156,8 @@ class Run:
 
     def kill_recorder(self) -> float:
         """Kill the recorder, and return how many seconds of the recording were lost."""
-        flushed_at, killed_at = open_directory_tape(self.recorder.path).ends_at, time.time()
+        flushed_at = open_directory_tape(self.recorder.path).ends_at
+        killed_at = time.time()
         self.recorder.end(signal.SIGKILL)
         tape = open_directory_tape(self.recorder.path)
         assert (tape.ends_at >= flushed_at, tape.damage) == (True, None)
@@ -194,7 +198,8 @@ def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float, float
     player.seek(at, with_past=False)
     player.rates()
     shown = shown_by(player)
-    processor_s, clock_s = time.thread_time() - began[0], time.monotonic() - began[1]
+    processor_s = time.thread_time() - began[0]
+    clock_s = time.monotonic() - began[1]
     player.load_history()
     assert shown_by(player) == shown
     return shown, processor_s, clock_s, time.thread_time() - began[0]
@@ -204,7 +209,8 @@ def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float, float
 def test_replay_matches_what_the_live_console_showed_during_a_long_run_of_faults(
     busy: WithConnect, tmp_path: Path, report: Report
 ) -> None:
-    folder, sandbox = tmp_path / "recordings", busy.sandbox
+    folder = tmp_path / "recordings"
+    sandbox = busy.sandbox
     folder.mkdir()
     plant_a_leak(busy)
     of = replace(target_of(sandbox), connect=parse_web_addresses((busy.url,), "a worker"))
@@ -221,9 +227,11 @@ def test_replay_matches_what_the_live_console_showed_during_a_long_run_of_faults
         run.until_same_as_live()
         lost_s = max(lost_s, run.kill_recorder())
     sandbox.down()
-    tape, [own] = open_directory_tape(folder), folder.iterdir()
+    tape = open_directory_tape(folder)
+    [own] = folder.iterdir()
     files = [each.path for each in list_recordings(own)]
-    seconds, size = tape.ends_at - tape.begins_at, sum(path.stat().st_size for path in files)
+    seconds = tape.ends_at - tape.begins_at
+    size = sum(path.stat().st_size for path in files)
     moments = [*(tape.begins_at + seconds * step / 60 for step in range(61)), *(at for at, _ in run.moments)]
     found = {at: opened(folder, at) for at in moments}
     processor_s, clock_s, past_s = (max(each[which] for each in found.values()) for which in (1, 2, 3))

@@ -63,7 +63,8 @@ class Remote:
 def _fill(cluster: Secured) -> None:
     """Write a 950 kB batch to each of three partitions, and commit offsets that leave a lag of 12."""
     cluster.client.create(TOPIC, 3, 3)
-    servers, rng = {"bootstrap.servers": cluster.at(PLAINTEXT)}, random.Random(1)
+    servers = {"bootstrap.servers": cluster.at(PLAINTEXT)}
+    rng = random.Random(1)
     producer = Producer({**servers, "linger.ms": 1_000})
     for number in range(30):
         producer.produce(TOPIC, rng.randbytes(47_500).hex(), f"key-{number}", partition=number % 3)
@@ -142,7 +143,8 @@ class Observers:
 
     def are_healthy(self, *, may_be_unreachable: bool = False) -> bool:
         """Return whether both report a healthy cluster. Fails if either reports a false problem."""
-        problems, header = self.problems(), self.console.screen_text()[0]
+        problems = self.problems()
+        header = self.console.screen_text()[0]
         allowed = {UNREACHABLE} if may_be_unreachable else set()
         assert problems <= allowed, self.report()
         is_cut_off = may_be_unreachable and ("STALE" in header or "unreachable" in header)

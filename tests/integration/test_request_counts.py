@@ -84,7 +84,8 @@ def counted(cluster: Sandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     names = [f"counted-{uuid4().hex[:8]}" for _ in range(COUNT)]
     config = {"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0}
-    admin, producer = AdminClient(config), Producer({**config, "enable.idempotence": True})
+    admin = AdminClient(config)
+    producer = Producer({**config, "enable.idempotence": True})
     topics = [NewTopic(name, 1, 1, config={"min.insync.replicas": "1"}) for name in names]
     try:
         for created in admin.create_topics(topics).values():
@@ -155,7 +156,8 @@ def test_group_commands_batch_their_requests_instead_of_sending_one_per_group(co
 
 
 def test_commands_on_a_single_topic_send_only_a_few_requests(counted: Counted, cluster) -> None:
-    topic, new_topic = counted.names[0], f"{counted.names[0]}-new"
+    topic = counted.names[0]
+    new_topic = f"{counted.names[0]}-new"
     limits = {"Metadata": 2 + BROKERS, "ListOffsets": 3, "Fetch": 2}
     assert counted.run("tail", topic, "--from", "-2", limits=limits).count("value") == 2
     assert counted.run("tail", topic, "--key", "key", limits=limits).count("value") == RECORDS

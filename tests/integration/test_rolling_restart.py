@@ -70,7 +70,8 @@ def test_rolling_restart_script_from_the_manual_causes_no_rejected_writes(five: 
     offline = frozenset[str]().union(*(affected_partitions(node, "offline") for node in nodes.values()))
     assert (len(nodes), offline) == (8, {"alone-0"})
     order = sorted(nodes, key=lambda node: (nodes[node]["is_active_controller"], node))
-    servers, processes = five.cluster.bootstrap_servers, pids(five)
+    servers = five.cluster.bootstrap_servers
+    processes = pids(five)
 
     ran = run(five, loop, (2, 1))
     assert pids(five) == processes, "the loop must stop before an outage"

@@ -123,7 +123,8 @@ def is_settled(real: Real, topics: Collection[RandomTopic]) -> bool:
 def test_safe_to_stop_check_correctly_predicts_which_partitions_fail_when_a_broker_is_killed(
     five: Real, report: Report
 ) -> None:
-    topics, servers = list(random_topics()), five.cluster.bootstrap_servers
+    topics = list(random_topics())
+    servers = five.cluster.bootstrap_servers
     create_topics(five, topics)
     blocks: set[str] = set()
     outages: set[str] = set()
@@ -144,10 +145,8 @@ def test_safe_to_stop_check_correctly_predicts_which_partitions_fail_when_a_brok
             for index, replicas in enumerate(topic.assignment)
             if broker in replicas
         }
-        offline, refusing = (
-            affected_partitions(node, "offline"),
-            affected_partitions(node, "refuses-writes", "may-be-the-cure"),
-        )
+        offline = affected_partitions(node, "offline")
+        refusing = affected_partitions(node, "refuses-writes", "may-be-the-cure")
         assert after.offline == offline, broker
         assert after.refusing == refusing | (before.refusing - its_own), broker
         assert after.stalled == after.refusing, broker

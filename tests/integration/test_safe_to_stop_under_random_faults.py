@@ -96,7 +96,8 @@ def create_topics(real: Real, chance: random.Random, prefix: str) -> list[Partit
     # The metadata can briefly lack brokers whose sessions expired while ZooKeeper was hung.
     brokers = sorted(node.id for node in running(real.cluster, Role.BROKER))
     for suffix, (factor, min_isr) in (("lenient", (3, 1)), ("random", chance.choice(SHAPES))):
-        topic, assignment = f"{prefix}.{suffix}", [chance.sample(brokers, factor) for _ in range(2)]
+        topic = f"{prefix}.{suffix}"
+        assignment = [chance.sample(brokers, factor) for _ in range(2)]
         real.client.create(topic, assignment=assignment, settings={"min.insync.replicas": str(min_isr)})
         partitions += [Partition(topic, index, tuple(ids), min_isr) for index, ids in enumerate(assignment)]
     return partitions
@@ -127,7 +128,8 @@ def check_cluster_works(
 ) -> None:
     """Check topic creation and acks=all writes, except where a warning or an earlier fault explains a failure."""
     live = running(sandbox, Role.BROKER)
-    ids, servers = {node.id for node in live}, ",".join(f"{node.host}:{node.port}" for node in live)
+    ids = {node.id for node in live}
+    servers = ",".join(f"{node.host}:{node.port}" for node in live)
     warned = affected_partitions(verdict, "offline", "refuses-writes")
     writable = [
         each

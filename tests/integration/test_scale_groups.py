@@ -98,7 +98,8 @@ def test_exporter_reports_the_lag_of_every_group(many: SingleNode, tmp_path: Pat
 def read_request(request: bytes) -> tuple[ApiKey, set[str]]:
     """Return a request's API key and the groups that it names."""
     key, version, _, client_id_length = struct.unpack_from(">hhih", request)
-    api, schema = ApiKey(key), load_request_schema(key, version)
+    api = ApiKey(key)
+    schema = load_request_schema(key, version)
     start = struct.calcsize(">hhih") + client_id_length + bool(schema.__flexible__)
     received, _ = entity_reader(schema)(request, start)
     groups = getattr(received, "groups", ())

@@ -73,7 +73,8 @@ def test_balance_plan_reads_the_size_of_thirty_brokers_and_evens_them_out(sized)
 
 
 def test_review_finds_every_unused_topic_and_keeps_its_progress_out_of_the_json(sized, tmp_path):
-    command, file = ktui("topic", "review", "--json", "-b", sized.bootstrap_servers), tmp_path / "review.json"
+    command = ktui("topic", "review", "--json", "-b", sized.bootstrap_servers)
+    file = tmp_path / "review.json"
     with Terminal(
         ["/bin/sh", "-c", f"{shlex.join(command)} > {shlex.quote(str(file))}"], keeps_bytes=True
     ) as terminal:

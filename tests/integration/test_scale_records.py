@@ -37,7 +37,8 @@ def large_topic(real):
 
 
 def filled(real, count, value):
-    topic, writer = create(real, 3), producer(real, enable_idempotence=True)
+    topic = create(real, 3)
+    writer = producer(real, enable_idempotence=True)
     for first in range(0, count, 50_000):
         for number in range(first, first + 50_000):
             writer.produce(topic, value, b"k%d" % number)
@@ -78,10 +79,12 @@ def test_queries_on_two_million_keys_stay_within_their_memory_limits(real):
 
 @pytest.mark.parametrize("kind", ["fast", "slow", "stalled"])
 def test_console_follows_a_busy_topic_without_loss_on_any_terminal(real, kind):
-    topic, servers = create(real, 3), real.cluster.bootstrap_servers
+    topic = create(real, 3)
+    servers = real.cluster.bootstrap_servers
     with Terminal(ktui("-b", servers, "--screen", "tail", "--topic", topic), columns=160) as terminal:
         terminal.wait_for("New records will appear here.")
-        before, began = terminal.bytes_received, time.monotonic()
+        before = terminal.bytes_received
+        began = time.monotonic()
         with SteadyProducers(servers, 10, {topic: 50_000}) as producers:
             terminal.wait_for("following")
             if kind == "stalled":

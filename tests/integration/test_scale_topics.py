@@ -16,7 +16,8 @@ from tests.support.programs.terminal import ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
-TOPICS, BATCH = 10_000, 500
+TOPICS = 10_000
+BATCH = 500
 
 
 def test_upgrade_check_reads_10_000_topics_in_less_than_100_mb(tmp_path, monkeypatch):

@@ -31,7 +31,8 @@ HEADERS: Final = (
 @pytest.fixture
 def steps(cluster: Sandbox, new_topic: Callable[..., str]) -> list[str]:
     """Three topics with 200 orders. c42 goes through the last one, then the first, and never reaches the second."""
-    topics, now = [new_topic(4) for _ in HEADERS], round(time.time() * 1000)
+    topics = [new_topic(4) for _ in HEADERS]
+    now = round(time.time() * 1000)
     for topic, (name, value), delay in zip(topics, HEADERS, (1_500, 700, 0), strict=True):
         pen = TrackingProducer(cluster.bootstrap_servers, topic)
         for number in range(200):
@@ -123,7 +124,8 @@ def test_multi_topic_search_prints_the_matches_found_so_far_when_interrupted(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     """The match is newer than the whole large topic, so it is held back until the search is stopped."""
-    large, small = new_topic(1), new_topic(1)
+    large = new_topic(1)
+    small = new_topic(1)
     for topic, count, value in ((large, 3_000, b"x" * 1_000), (small, 1, b"wanted")):
         pen = TrackingProducer(cluster.bootstrap_servers, topic, **{"batch.size": 4_000})
         for _ in range(count):

@@ -66,7 +66,9 @@ class Outputs:
     """Runs ktui with one set of connection options, and collects all that it prints, sends, shows and stores."""
 
     def __init__(self, directory: Path) -> None:
-        self.options, self.environment, self.texts = [], {}, {}
+        self.options = []
+        self.environment = {}
+        self.texts = {}
         self._stored = directory / "stored"
         self._stored.mkdir()
 
@@ -87,7 +89,8 @@ class Outputs:
 
     def watch(self, *words, kind=""):
         """Watch until an alert of this kind arrives, and return its annotations."""
-        port, printed = free_port(), self._stored / "printed"
+        port = free_port()
+        printed = self._stored / "printed"
         words = self._words("watch", *words, "--listen", f"127.0.0.1:{port}", "--record", str(self._stored))
         words += ["--alert-command", f"sh -c cat {MARK}-alert-command"]
         with Webhook() as hook, printed.open("wb") as output:
@@ -147,7 +150,9 @@ def _annotations(hook, kind):
 
 def _read(path):
     """Return a file's text, decompressed if it is a recording."""
-    data, offset, parts = path.read_bytes(), FILE_HEADER_BYTES, []
+    data = path.read_bytes()
+    offset = FILE_HEADER_BYTES
+    parts = []
     steps = zlib.decompressobj()
     while header := parse_frame_header(data, offset):
         payload = data[offset + FRAME_HEADER_BYTES :][: header.size]
@@ -193,12 +198,11 @@ decoders = {{ "*" = "sh -c 'exit 1' {MARK}-decoder" }}
 def test_working_connection_reveals_no_secret(source, cluster, outputs, tmp_path):
     name = f"secrets-{uuid4().hex[:8]}"
     with ExitStack() as stack:
-        worker, registry = stack.enter_context(StubWorker()), stack.enter_context(StubRegistry())
+        worker = stack.enter_context(StubWorker())
+        registry = stack.enter_context(StubRegistry())
         worker.put("to-s3", "FAILED", **{"connection.password": f"{MARK}-connector"})
-        connect, schemas = (
-            ["--kafka-connect", with_login(worker.url)],
-            ["--schema-registry", with_login(registry.url)],
-        )
+        connect = ["--kafka-connect", with_login(worker.url)]
+        schemas = ["--schema-registry", with_login(registry.url)]
         outputs.options = ["-b", cluster.bootstrap_servers]
         if source == "typed":
             outputs.options += ["--via", TUNNEL]
@@ -207,7 +211,9 @@ def test_working_connection_reveals_no_secret(source, cluster, outputs, tmp_path
             outputs.environment = {"KTUI_VIA": f"socks5://{USER}:{quote(PASSWORD)}@{proxy.address}"}
         else:
             write_profile(tmp_path, cluster.bootstrap_servers, worker, registry)
-            outputs.options, connect, schemas = ["-p", "live"], [], []
+            outputs.options = ["-p", "live"]
+            connect = []
+            schemas = []
 
         assert outputs.run("topic", "create", name, "--json").returncode == 0
         for words in (("doctor",), ("status", "--json", *connect), ("schema", "list", *schemas)):
@@ -270,7 +276,8 @@ masks = {{ "*" = [".card"] }}
 @pytest.mark.matrix
 @pytest.mark.parametrize("setting", [*UNUSABLE_PROPERTIES, "tunnel", "zookeeper"])
 def test_failing_connection_reveals_no_secret(setting, cluster, outputs, tmp_path):
-    file, closed = tmp_path / "properties", closed_port()
+    file = tmp_path / "properties"
+    closed = closed_port()
     outputs.options = ["-b", cluster.bootstrap_servers, "--timeout", "3"]
     if setting == "tunnel":
         outputs.environment = {"KTUI_VIA": FAILING_TUNNEL}

@@ -70,7 +70,8 @@ def producing(
         "bootstrap.servers": real.cluster.bootstrap_servers, "client.id": client, "acks": "all", "log_level": 0,
         "sticky.partitioning.linger.ms": 0,
     }  # fmt: skip
-    producers, stop = [Producer(settings) for _ in range(copies)], threading.Event()
+    producers = [Producer(settings) for _ in range(copies)]
+    stop = threading.Event()
     value = bytes(random.Random(1).choices(b"abcd", k=size))
 
     def write() -> None:
@@ -157,7 +158,8 @@ def test_long_polls_of_idle_consumers_do_not_make_a_broker_look_slow(real: Real)
 
 def assert_stalling_broker_is_blamed(real: Real) -> None:
     with producing(real), slowed(real, 2):
-        plain, detailed = Why(real, metrics=False), Why(real)
+        plain = Why(real, metrics=False)
+        detailed = Why(real)
         assert all(2 in partition.isr for partition in real.client.topic("orders").values())
     assert plain.slow == detailed.slow == [2]
     for leader in (1, 3):
@@ -240,7 +242,8 @@ def test_interval_between_metrics_scrapes_is_at_least_ten_times_the_duration_of_
 
 
 def test_watch_command_fires_a_single_alert_for_a_broker_that_stays_slow(real: Real, tmp_path: Path) -> None:
-    key, servers = "slow-broker:3", real.cluster.bootstrap_servers
+    key = "slow-broker:3"
+    servers = real.cluster.bootstrap_servers
     with (
         Webhook() as hook,
         WatchProcess(tmp_path / "home", "-b", servers, "--alert", hook.url),
@@ -264,7 +267,8 @@ def test_latency_diagnosis_identifies_the_slowed_broker_in_at_least_18_of_20_tri
         for trial, victim in enumerate(victims):
             with slowed(real, victim):
                 named = set(Why(real, metrics=trial % 4 == 3).slow)
-            right, wrong = right + (victim in named), wrong + len(named - {victim})
+            right = right + (victim in named)
+            wrong = wrong + len(named - {victim})
     report("slowed brokers named", f"{right} of 20, {wrong} wrong", "18, 0 wrong")
     assert right >= 18
     assert wrong == 0
@@ -273,7 +277,8 @@ def test_latency_diagnosis_identifies_the_slowed_broker_in_at_least_18_of_20_tri
 def test_healthy_broker_with_constantly_high_network_latency_is_not_reported_as_slow(
     real: Real, report: Report
 ) -> None:
-    status, states = real.cluster.status(), []
+    status = real.cluster.status()
+    states = []
     with SlowLink() as link, producing(real):
         link.extra_rtt_s[status.nodes[1].port] = 0.15
         servers = link.route(status.bootstrap_servers)

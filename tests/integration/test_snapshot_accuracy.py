@@ -146,7 +146,8 @@ def test_reported_controller_matches_the_quorum_leader_across_a_failover(healed:
     with Live(target(healed.bootstrap_servers)) as live:
 
         def agrees() -> bool:
-            leader, shown = quorum_leader(addresses), live.snapshot.controller
+            leader = quorum_leader(addresses)
+            shown = live.snapshot.controller
             return shown is not None and (shown.id, shown.epoch) == (leader.id, leader.epoch)
 
         wait_until(agrees, SERVER_PATIENCE_S, "the leader of the quorum is shown")

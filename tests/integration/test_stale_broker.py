@@ -33,7 +33,8 @@ class Scenario:
     """A healthy cluster, and the broker that will be cut off. That is neither the controller nor the coordinator."""
 
     def __init__(self, lab: Lab) -> None:
-        self.lab, truth = lab, lab.heal()
+        self.lab = lab
+        truth = lab.heal()
         taken = (truth.controller, broker_name(truth.current.partitions[OFFSETS].leader))
         self.stale = next(each for each in BROKERS if broker_name(each) not in taken)
         self.others = [each for each in BROKERS if each != self.stale]
@@ -142,7 +143,8 @@ def test_deletion_with_a_backup_saves_every_record_or_keeps_the_topic(
     topic = scenario.topic(scenario.others if grows else None)
     scenario.cut_off()
     if grows:
-        admin, added = scenario.admin(), NewPartitions(topic, 2, replica_assignment=[scenario.others])
+        admin = scenario.admin()
+        added = NewPartitions(topic, 2, replica_assignment=[scenario.others])
         retry_on_controller(lambda: admin.create_partitions([added])[topic])
     scenario.write(topic, 20, index=1 if grows else 0)
 
@@ -172,7 +174,8 @@ def test_deletion_with_a_backup_is_refused_if_every_address_leads_to_the_stale_b
 
 def test_topic_created_after_the_cut_is_not_taken_for_absent(scenario: Scenario) -> None:
     scenario.cut_off()
-    admin, fresh = scenario.admin(), NewTopic("fresh", 1, replica_assignment=[scenario.others])
+    admin = scenario.admin()
+    fresh = NewTopic("fresh", 1, replica_assignment=[scenario.others])
     retry_on_controller(lambda: admin.create_topics([fresh])["fresh"])
     scenario.write("fresh", 20)
 

@@ -18,7 +18,8 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 def test_status_advises_starting_the_last_leader_first_if_all_replicas_of_a_partition_are_down(
     healed: Sandbox, tmp_path: Path
 ) -> None:
-    real, name = Real.of(healed, tmp_path), "start-order"
+    real = Real.of(healed, tmp_path)
+    name = "start-order"
     real.client.create(name, assignment=[[2, 3]])
     try:
         for stopped, leader in ((2, 3), (3, -1)):

@@ -38,7 +38,8 @@ def as_bytes(reported: Any) -> bytes | None:
 def sent_of(line: str) -> Sent:
     record = json.loads(line)
     headers = tuple(((as_bytes(name) or b"").decode(), as_bytes(value)) for name, value in record["headers"])
-    key, value = as_bytes(record["key"]), as_bytes(record["value"])
+    key = as_bytes(record["key"])
+    value = as_bytes(record["value"])
     size = sum(map(len, (key or b"", value or b"", *(name.encode() for name, _ in headers))))
     assert record["size"] == size + sum(len(one or b"") for _, one in headers)
     return Sent(record["partition"], record["offset"], key, value, headers)
@@ -91,7 +92,8 @@ def test_tail_exit_code_is_130_if_interrupted_and_1_if_the_topic_does_not_exist(
         lines = [following.stdout.readline() for _ in range(3)]
         following.send_signal(signal.SIGINT)
         # `communicate` would skip lines that were buffered together with the third one.
-        rest, errors = following.stdout.read(), following.stderr.read()
+        rest = following.stdout.read()
+        errors = following.stderr.read()
         following.wait(SERVER_PATIENCE_S)
     done.set()
     writing.join()
@@ -194,7 +196,8 @@ def test_tail_piped_to_produce_keeps_the_protobuf_message_type(
     cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path
 ) -> None:
     """The two message types have the same fields, so only the type name distinguishes them."""
-    source, copy = new_topic(1), new_topic(1)
+    source = new_topic(1)
+    copy = new_topic(1)
     messages = (
         'syntax = "proto3"; message Created { int32 cents = 1; } message Cancelled { int32 cents = 1; }'
     )
@@ -216,7 +219,8 @@ def test_tail_piped_to_produce_keeps_the_protobuf_message_type(
 def test_tail_piped_to_produce_copies_every_record(
     cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path
 ) -> None:
-    source, copy = new_topic(3), new_topic(3)
+    source = new_topic(3)
+    copy = new_topic(3)
     sent = write_varied_records(cluster, source, 40)
     copy_records(cluster, source, copy, tmp_path)
     found = [as_sent(record)._replace(offset=0) for record in read(cluster, whole(copy)).window]

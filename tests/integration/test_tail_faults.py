@@ -102,7 +102,9 @@ def test_tail_stops_when_its_topic_is_recreated(cluster: Sandbox, new_topic: Cal
 def test_tail_skips_aborted_records_and_holds_back_open_transactions(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
-    name, committed, written = new_topic(2, 3), [], 0
+    name = new_topic(2, 3)
+    committed = []
+    written = 0
     producer = Producer({
         "bootstrap.servers": cluster.bootstrap_servers, "transactional.id": name, "log_level": 0, "linger.ms": 0,
     })  # fmt: skip
@@ -231,7 +233,8 @@ def test_tail_creates_no_consumer_group_or_topic_and_commits_no_offsets(
     for number in range(30):
         pen.write(b"%d" % number, b"v")
     pen.flush()
-    admin, oracle = client(cluster), Librdkafka(cluster.bootstrap_servers)
+    admin = client(cluster)
+    oracle = Librdkafka(cluster.bootstrap_servers)
     topics = oracle.metadata().topics
     with Watched(cluster, TailSpec(name, EARLIEST, Filter())) as watched:
         watched.wait(lambda view: view.counts.matched == 30)

@@ -40,7 +40,8 @@ ROWS: Final = [
 def test_tail_auto_decodes_records_written_by_java_serializers_or_connect_or_streams(
     cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path
 ) -> None:
-    clicks, topic = new_topic(), new_topic(retention_ms="-1")
+    clicks = new_topic()
+    topic = new_topic(retention_ms="-1")
     jars = ensure_jars([*locked_jars("connect-4.3.0"), STREAMS], "Kafka Streams", lambda _: None)
     command = [
         "java", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",

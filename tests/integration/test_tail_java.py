@@ -29,9 +29,11 @@ RECORDS: Final = 300
 
 def write_with_java(cluster: Sandbox, name: str, codec: str) -> list[tuple[object, ...]]:
     """Write keys, headers and null values, and return the records without their offsets."""
-    lines, written = [], []
+    lines = []
+    written = []
     for number in range(RECORDS):
-        key, value = f"c{number % 40}", f"{codec} {number}" if number % 9 else "NULL"
+        key = f"c{number % 40}"
+        value = f"{codec} {number}" if number % 9 else "NULL"
         lines.append(f"trace:{number},kind:java\t{key}\t{value}")
         headers = (("trace", b"%d" % number), ("kind", b"java"))
         written.append((key.encode(), None if value == "NULL" else value.encode(), headers))

@@ -52,7 +52,9 @@ def write_keys(cluster: Sandbox, topic: str, value: bytes) -> TrackingProducer:
 def test_tail_filtered_by_key_continues_after_all_brokers_restart(
     new_topic: Callable[..., str], healed: Sandbox, tmp_path: Path
 ) -> None:
-    name, out, err = new_topic(3, 3), tmp_path / "out", tmp_path / "err"
+    name = new_topic(3, 3)
+    out = tmp_path / "out"
+    err = tmp_path / "err"
     before = write_keys(healed, name, b"before")
     with (
         Watched(healed, TailSpec(name, EARLIEST, parse_filter("key=c42", 0))) as watched,
@@ -98,7 +100,8 @@ def test_tail_reads_a_partition_whose_new_leader_withholds_the_end_offset(
     healed: Sandbox, tmp_path: Path
 ) -> None:
     """From Kafka 3.7 on, the high watermark does not move while a partition is under min ISR."""
-    name, servers = f"withheld-{uuid4().hex[:8]}", healed.bootstrap_servers
+    name = f"withheld-{uuid4().hex[:8]}"
+    servers = healed.bootstrap_servers
     client = Librdkafka(servers)
     client.create(name, assignment=[[1, 2]], settings={"min.insync.replicas": "2"})
     replicated = write_keys(healed, name, b"replicated")

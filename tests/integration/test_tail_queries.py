@@ -43,7 +43,8 @@ class Topic:
     """A topic that is queried both with ktui and with independent tools."""
 
     def __init__(self, cluster: Sandbox, name: str, **producer: Any) -> None:
-        self.cluster, self.name = cluster, name
+        self.cluster = cluster
+        self.name = name
         self.pen = TrackingProducer(cluster.bootstrap_servers, name, **producer)
 
     def tail(self, *options: str) -> subprocess.CompletedProcess[str]:
@@ -89,7 +90,8 @@ def topic(cluster: Sandbox, new_topic: Callable[..., str]) -> Topic:
 def test_record_count_includes_only_committed_records_by_default(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
-    name, total = new_topic(), "select count(*) from records"
+    name = new_topic()
+    total = "select count(*) from records"
     topic = Topic(cluster, name, **{"transactional.id": name, "transaction.timeout.ms": 300_000})
     producer = topic.pen.producer
     producer.init_transactions(SERVER_PATIENCE_S)
@@ -190,7 +192,8 @@ def use_profile(topic: Topic, settings: str, directory: Path, monkeypatch: pytes
 def test_count_by_field_gives_the_same_counts_for_json_avro_and_protobuf_records(
     topic: Topic, new_topic: Callable[..., str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    avro, proto = Topic(topic.cluster, new_topic()), Topic(topic.cluster, new_topic())
+    avro = Topic(topic.cluster, new_topic())
+    proto = Topic(topic.cluster, new_topic())
     (tmp_path / "o.avsc").write_text('{"type":"record","name":"O","fields":[{"name":"s","type":"string"}]}')
     (tmp_path / "o.proto").write_text('syntax = "proto3"; message O { string s = 1; }')
     schemas = f'schemas = {{ {avro.name} = "{tmp_path}/o.avsc", {proto.name} = "{tmp_path}/o.proto" }}'
@@ -228,7 +231,8 @@ def test_tail_escapes_formulas_in_csv_and_control_characters_in_tables(topic: To
 
 
 def test_record_queries_give_the_same_results_as_sqlite_on_random_data(topic: Topic) -> None:
-    rng, now = random.Random(5), round(time.time() * 1000)
+    rng = random.Random(5)
+    now = round(time.time() * 1000)
     for _ in range(5_000):
         value = None if rng.random() < 0.1 else b'{"n":%d}' % rng.randrange(9)
         topic.pen.write(b"k%d" % rng.randrange(800), value, timestamp=now - rng.randrange(600_000))

@@ -66,7 +66,8 @@ CONFIGS: Final = {
 DISORDER: Final = (0.0, 0.05, 0.3, 0.05)
 """The share of each partition's records that have a random timestamp. The last partition also has transactions."""
 PARTITIONS: Final = range(len(DISORDER))
-RECORDS, PRODUCERS = 60, 6
+RECORDS = 60
+PRODUCERS = 6
 VALUE: Final = bytes(104_000)
 """Ten of these fill a segment, so that each producer's last batch ends one."""
 STEP_MS: Final = 40_000
@@ -121,7 +122,8 @@ class Logs:
         assert producer.flush(SERVER_PATIENCE_S) == 0
 
     def _write_transactions(self) -> None:
-        producer, index = Producer({**self._servers, "transactional.id": "payer"}), PARTITIONS[-1]
+        producer = Producer({**self._servers, "transactional.id": "payer"})
+        index = PARTITIONS[-1]
         producer.init_transactions(SERVER_PATIENCE_S)
         for number, end in enumerate((producer.abort_transaction, producer.commit_transaction)):
             producer.begin_transaction()
@@ -187,7 +189,8 @@ class Logs:
 
     async def compare(self, look_up: Callable[[str, int], Awaitable[Offsets]], times: int = 20) -> None:
         """Assert that a lookup agrees with the scan. An error or a missing partition is unknown, and must be rare."""
-        cases, unknown = self.cases(times), 0
+        cases = self.cases(times)
+        unknown = 0
         for name, at_ms in cases:
             try:
                 found = await look_up(name, at_ms)
@@ -202,7 +205,8 @@ class Logs:
 @pytest.fixture(scope="module", params=SETUPS)
 def logs(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Logs]:
     version, mode = request.param
-    directory, is_combined = tmp_path_factory.mktemp("kafka"), mode is SandboxMode.KRAFT
+    directory = tmp_path_factory.mktemp("kafka")
+    is_combined = mode is SandboxMode.KRAFT
     spec = SandboxSpec(mode, directory, 1, 1, PROPERTIES, kafka_version=version, is_combined=is_combined)
     with running_sandbox(spec) as sandbox:
         logs = Logs(Real.of(sandbox, tmp_path_factory.mktemp("state")))
@@ -293,7 +297,8 @@ async def test_traffic_history_counts_match_a_full_scan_of_the_log(logs: Logs, n
         query = TrafficQuery([topic], {(name, index): [(name, index)] for index in PARTITIONS}, times)
         traffic = await TrafficHistory(cluster.pool).read(query)
     for index in PARTITIONS:
-        series, offsets = traffic.series[name, index], [logs.expected(name, at_ms)[index] for at_ms in times]
+        series = traffic.series[name, index]
+        offsets = [logs.expected(name, at_ms)[index] for at_ms in times]
         assert not series.errors
         # A step without offsets may be unknown, because records may have been deleted from it.
         assert [step.messages or 0 for step in series.steps] == [
@@ -319,7 +324,8 @@ def test_tail_from_a_time_starts_at_the_first_record_at_or_after_the_timestamp(l
 @pytest.mark.parametrize("name", CONFIGS)
 def test_delete_records_by_time_keeps_every_record_at_or_after_the_timestamp(logs: Logs, name: str) -> None:
     for at_ms in [logs.start_ms - 7 * 86_400_000, *sorted(logs.random_time() for _ in range(4))]:
-        before, cutoffs = logs.records[name], logs.expected(name, at_ms)
+        before = logs.records[name]
+        cutoffs = logs.expected(name, at_ms)
         logs.real.ktui("topic", "delete-records", name, "--before", str(at_ms), "--confirm", name)
         logs.refresh()
         for index, records in before.items():

@@ -110,7 +110,8 @@ def test_topic_diff_lists_topics_and_configs_hidden_by_acls_as_not_checked(pair:
 
 
 def test_topic_diff_rejects_an_unknown_or_ambiguous_profile(pair: TwoProfiles) -> None:
-    misspelt, third = pair.ktui("topic diff", target="stanby"), pair.ktui("topic diff -p prod")
+    misspelt = pair.ktui("topic diff", target="stanby")
+    third = pair.ktui("topic diff -p prod")
     assert (misspelt.returncode, third.returncode) == (2, 2)
     assert "--target stanby" in misspelt.stderr
     assert "--profile is ambiguous" in third.stderr

@@ -41,7 +41,8 @@ def sample(real: Real, topic: str, *options: str) -> Any:
 
 
 def test_key_sampling_finds_a_hot_key_and_its_partition(real: Real, new_topic: NewTopic) -> None:
-    topic, generator = new_topic(12, 1), random.Random(1)
+    topic = new_topic(12, 1)
+    generator = random.Random(1)
     keys = (
         b"hot" if generator.random() < 0.6 else b"k%d" % generator.randrange(10_000) for _ in range(30_000)
     )
@@ -131,7 +132,8 @@ def test_key_sampling_hides_masked_key_fields_in_every_output_format(
 def test_key_sampling_finds_a_hot_key_even_if_most_of_its_records_were_deleted(
     real: Real, new_topic: NewTopic
 ) -> None:
-    topic, began_ms = new_topic(3, 1), round(time.time() * 1000) - 60_000
+    topic = new_topic(3, 1)
+    began_ms = round(time.time() * 1000) - 60_000
     pen = TrackingProducer(real.cluster.bootstrap_servers, topic)
     for number in range(5_000):
         partition = max(0, number % 10 - 7)

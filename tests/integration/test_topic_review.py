@@ -132,7 +132,8 @@ def prepare_other_cases(real: Real, writer: Writer) -> None:
 def kafka(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     version, mode = request.param
     properties = {**PROPERTIES, "authorizer.class.name": AUTHORIZERS[mode]}
-    directory, is_combined = tmp_path_factory.mktemp("kafka"), mode is SandboxMode.KRAFT
+    directory = tmp_path_factory.mktemp("kafka")
+    is_combined = mode is SandboxMode.KRAFT
     spec = SandboxSpec(mode, directory, 2, 1, properties, kafka_version=version, is_combined=is_combined)
     with ExitStack() as stack:
         sandbox = stack.enter_context(running_sandbox(spec, has_faults=True))
@@ -230,7 +231,8 @@ def test_topic_review_names_the_broker_that_fails_to_compact_a_topic(review: Jso
 def test_topic_review_distinguishes_skew_caused_by_a_hot_key_from_skew_caused_by_few_keys(
     review: Json,
 ) -> None:
-    hot, few = findings(review, "hot-key")["skewed"], findings(review, "few-keys")["skewed"]
+    hot = findings(review, "hot-key")["skewed"]
+    few = findings(review, "few-keys")["skewed"]
     assert (hot["cause"], few["cause"]) == ("hot-key", "few-keys")
     assert hot["skew"] == pytest.approx(7.6, abs=0.2)
 

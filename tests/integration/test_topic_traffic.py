@@ -115,7 +115,8 @@ class Topics:
 @pytest.fixture(scope="module", params=SETUPS)
 def kafka(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Topics]:
     version, mode = request.param
-    directory, is_combined = tmp_path_factory.mktemp("kafka"), mode is SandboxMode.KRAFT
+    directory = tmp_path_factory.mktemp("kafka")
+    is_combined = mode is SandboxMode.KRAFT
     spec = SandboxSpec(mode, directory, 1, 1, kafka_version=version, is_combined=is_combined)
     with running_sandbox(spec) as sandbox:
         topics = Topics(Real.of(sandbox, tmp_path_factory.mktemp("state")))
@@ -137,7 +138,8 @@ def points(topic: Json) -> list[tuple[int | None, bool]]:
 def test_traffic_history_gives_exact_counts_per_minute_for_a_topic_with_bursty_traffic(
     kafka: Topics, traffic: Json
 ) -> None:
-    truth, bursty = kafka.read_all("bursty", 4), traffic["bursty"]
+    truth = kafka.read_all("bursty", 4)
+    bursty = traffic["bursty"]
     starts = [kafka.start_ms + minute * MINUTE for minute in range(60)]
     assert truth[starts[20]] > 4_000
     assert truth[starts[30]] == 0

@@ -134,7 +134,8 @@ def test_resetting_the_offsets_of_a_streams_application_warns_that_its_state_is_
     with word_counts(source, tmp_path):
         pass
     for protocol in PROTOCOLS:
-        group, changelog = f"{protocol}-app", f"{protocol}-app-counts-changelog"
+        group = f"{protocol}-app"
+        changelog = f"{protocol}-app-counts-changelog"
         wait_until(partial(is_empty, source, group), SERVER_PATIENCE_S, f"{group} is empty")
         reset = plan(source, f"group reset {group} --to-earliest")
         assert f"keeps its state in {changelog}" in reset

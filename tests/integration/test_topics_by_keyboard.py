@@ -238,7 +238,8 @@ def test_create_topic_form_rejects_an_invalid_name_or_replication_factor(
 def test_create_topic_form_stays_open_with_an_error_if_kafka_rejects_a_config(
     watched: WatchedCluster, console: Terminal
 ) -> None:
-    before, name = watched.topics(), new_name()
+    before = watched.topics()
+    name = new_name()
     open_form(console)
     fill_all(console, name=name, more="compression.type=sideways")
     console.press("ctrl+s")

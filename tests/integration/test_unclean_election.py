@@ -45,7 +45,8 @@ def wait_for_isr(consoles: list[Live], *isr: int) -> None:
 
 
 def needs_broker_2(snapshot: ClusterSnapshot) -> bool:
-    topic, partition = snapshot.topics.get(LOSSY), partition_of(snapshot, LOSSY)
+    topic = snapshot.topics.get(LOSSY)
+    partition = partition_of(snapshot, LOSSY)
     if topic is None or partition is None:
         return False
     why = describe_cause(partition, topic.class_of(partition), BrokerStates.from_snapshot(snapshot), LOSSY)
@@ -65,7 +66,8 @@ def assert_reports_the_election(console: Live) -> None:
 
 
 def test_unclean_election_is_reported_with_every_metadata_source(healed: Sandbox, tmp_path: Path) -> None:
-    real, polled = Real.of(healed, tmp_path), target(healed.bootstrap_servers)
+    real = Real.of(healed, tmp_path)
+    polled = target(healed.bootstrap_servers)
     pushed = replace(polled, zookeeper=healed.zookeeper, live_log=not healed.zookeeper)
     for name, min_isr in ((LOSSY, "1"), (SAFE, "2")):
         real.client.create(name, assignment=[[2, 3]], settings={"min.insync.replicas": min_isr})

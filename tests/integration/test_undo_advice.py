@@ -87,7 +87,8 @@ async def test_undo_command_for_topic_creation_spares_a_topic_with_a_similar_nam
 async def test_undo_advice_for_a_retention_increase_warns_that_undoing_deletes_records(
     real: Real, name: str
 ) -> None:
-    writer, segments = Writer(real), {"segment.ms": "3600000"}
+    writer = Writer(real)
+    segments = {"segment.ms": "3600000"}
     before = {f"{name}-day": {**segments, "retention.ms": str(DAY_S * 1000)}, f"{name}-week": segments}
     for topic, configs in before.items():
         writer.topic(topic, configs)

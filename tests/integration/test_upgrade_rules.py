@@ -29,7 +29,8 @@ from tests.support.patience import SERVER_PATIENCE_S
 pytestmark = [pytest.mark.matrix, pytest.mark.zookeeper, pytest.mark.timeout(1_500)]
 
 MIN_ISR = {"min.insync.replicas": "2"}
-UPGRADE, SAFE_DOWNGRADE = 1, 2
+UPGRADE = 1
+SAFE_DOWNGRADE = 2
 COPIED = "Completed migration of metadata from ZooKeeper to KRaft"
 LATER = ("segment-bytes", "min-isr-lowered")
 """The blockers for the steps after the migration."""

@@ -52,7 +52,8 @@ def users(secured: Secured) -> dict[str, list[tuple[str, int]]]:
 
 
 def test_scram_user_can_be_created_and_deleted(cluster: Sandbox, tmp_path: Path) -> None:
-    real, name = Real.of(cluster, tmp_path), tmp_path.name
+    real = Real.of(cluster, tmp_path)
+    name = tmp_path.name
     password = ("--password-command", "echo secret")
     assert real.done("user", "set", name, *password) == f"Created user {name}.\n"
     assert f"{name}  SCRAM-SHA-512 (4,096)" in real.done("user", "list")

@@ -135,7 +135,8 @@ def by_ssh(
 ) -> Iterator[RemoteCluster]:
     if (reason := remote_network.skip_reason() or sshd.skip_reason()) is not None:
         pytest.skip(reason)
-    mode, folder = request.param, tmp_path_factory.mktemp("far")
+    mode = request.param
+    folder = tmp_path_factory.mktemp("far")
     tls = tls_of_broker(folder / "tls")
     config = folder / "client.properties"
     config.write_text(MUTUAL_TLS.format(folder=folder / "tls"))

@@ -68,7 +68,8 @@ async def test_resolved_notification_reaches_the_pager_even_if_alertmanager_rest
 ) -> None:
     monkeypatch.setattr(sender, "REPEAT_S", 0.0)
     with Webhook() as pager:
-        config, port = documented_config(pager), free_port()
+        config = documented_config(pager)
+        port = free_port()
         with alertmanager_with(config, tmp_path, port) as url:
             outage = Outage(url)
             await outage.deliver("broker-missing:3")

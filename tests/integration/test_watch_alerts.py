@@ -132,7 +132,8 @@ def followers(cluster: Sandbox) -> list[str]:
 def groups_and_connectors(
     connect: WithConnect, groups: UnhealthyGroups, watch: WatchProcess, pager: Pager
 ) -> None:
-    ill, keys = [], []
+    ill = []
+    keys = []
     for make in (FaultyGroups(groups).behind, FaultyGroups(groups).stuck, FaultyGroups(groups).waits):
         ill.append(make())
         keys.append(pager.broke(ill[-1].rows[0].split()[1]))
@@ -231,7 +232,8 @@ def test_restarting_ktui_watch_does_not_reset_the_backoff_after_failed_authentic
     try:
         secured.sandbox.up()
         (way,) = (one for one in secured.sandbox.status().ways if one.name == "scram-sha-512")
-        right, file = way.command_config.read_text(), tmp_path / "client.properties"
+        right = way.command_config.read_text()
+        file = tmp_path / "client.properties"
         file.write_text(right.replace(read_passwords(secured.folder, secured.saved)[ADMIN], "wrong"))
         words = ("-b", way.bootstrap_servers, "-c", str(file))
         with Webhook() as hook, WatchProcess(tmp_path / "home", *words, "--alert", hook.url) as watch:

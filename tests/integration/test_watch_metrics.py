@@ -172,7 +172,8 @@ def check_offset_metrics(server: Prometheus, tools: KafkasTools, read: str, left
 
 
 def check_dashboard_queries(server: Prometheus, port: int, read: str, left: str, busy: str) -> None:
-    of, groups = f'{{topic=~"{read}|{left}"}}', f'{{group=~"{read}|{left}"}}'
+    of = f'{{topic=~"{read}|{left}"}}'
+    groups = f'{{group=~"{read}|{left}"}}'
     for label, value in (("job", "ktui"), ("instance", f"127.0.0.1:{port}")):
         assert server.request(
             f"label/{label}/values", **{"match[]": "kafka_consumergroup_current_offset"}
@@ -208,14 +209,16 @@ def check_dashboard_queries(server: Prometheus, port: int, read: str, left: str,
 def test_metrics_scraped_by_prometheus_match_the_output_of_the_kafka_command_line_tools(
     healed: Sandbox, tmp_path: Path, report: Report
 ) -> None:
-    tools, admin = KafkasTools(healed), AdminClient({"bootstrap.servers": healed.bootstrap_servers})
+    tools = KafkasTools(healed)
+    admin = AdminClient({"bootstrap.servers": healed.bootstrap_servers})
     with (
         UnhealthyGroups(healed.bootstrap_servers) as groups,
         watching(healed, tmp_path) as watch,
         prometheus(tmp_path / "prometheus", watch.port) as server,
     ):
         read = groups.topic(assignment=[[1, 2, 3], [3, 1, 2]], settings={"min.insync.replicas": "2"})
-        left, busy = groups.topic(assignment=[[2, 1], [1, 2]]), groups.topic(assignment=[[1]])
+        left = groups.topic(assignment=[[2, 1], [1, 2]])
+        busy = groups.topic(assignment=[[1]])
         groups.write(busy, {0: RATE})
         groups.fill(read, {0: 20})
         groups.fill(left, {0: 12_000, 1: 3})

@@ -64,7 +64,8 @@ def nginx(directory, port, upstream):
 
 @pytest.fixture
 def payments(cluster):
-    client, name = Librdkafka(cluster.bootstrap_servers), f"payments-{uuid4().hex[:6]}"
+    client = Librdkafka(cluster.bootstrap_servers)
+    name = f"payments-{uuid4().hex[:6]}"
     client.create(name)
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers})
     for key, card in ("row-a", 41110000), ("row-b", 52220000):

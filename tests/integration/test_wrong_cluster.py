@@ -168,7 +168,8 @@ def fill(servers: str, value: str, *more: str) -> None:
 
 def contents(servers: str) -> Mapping[str, object]:
     """Read a cluster with librdkafka, which has no request for quotas."""
-    admin, client = admin_of(servers), Librdkafka(servers)
+    admin = admin_of(servers)
+    client = Librdkafka(servers)
     topics = sorted(admin.list_topics(timeout=SERVER_PATIENCE_S).topics)
     with contextlib.closing(Consumer({"bootstrap.servers": servers, "group.id": "witness"})) as consumer:
         own = [name for name in topics if not name.startswith("__")]
@@ -380,10 +381,8 @@ async def test_changes_are_refused_when_an_address_leads_to_another_cluster_afte
 ) -> None:
     """Only the connections protect B: this operator checks no addresses in advance. It changes A, so it runs last."""
     crossed.uncross()
-    of, paths = (
-        replace(target(crossed.servers), timeout_s=5),
-        ChangePaths(tmp_path / "ktui/audit.jsonl", tmp_path),
-    )
+    of = replace(target(crossed.servers), timeout_s=5)
+    paths = ChangePaths(tmp_path / "ktui/audit.jsonl", tmp_path)
     async with open_cluster(of) as cluster:
         snapshot = await cluster.snapshot()
         admin = BrokerAdmin(cluster.pool, timeout_s=of.timeout_s)

@@ -75,10 +75,8 @@ async def test_derived_configs_equal_the_brokers_with_static_and_dynamic_default
     real, tmp_path, monkeypatch
 ):
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "new"))  # so that `status` may not ask a broker
-    chance, admin = (
-        random.Random(1),
-        AdminClient({"bootstrap.servers": real.cluster.bootstrap_servers, "log_level": 0}),
-    )
+    chance = random.Random(1)
+    admin = AdminClient({"bootstrap.servers": real.cluster.bootstrap_servers, "log_level": 0})
     topics = {
         f"prod.commerce.orders.order-created.v{number}": {
             key: chance.choice(OVERRIDES[key]) for key in chance.sample(list(OVERRIDES), number % 8)

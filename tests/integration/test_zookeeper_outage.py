@@ -112,7 +112,8 @@ def test_polling_during_a_zookeeper_outage_blocks_no_request_handler(
 def test_controller_killed_during_a_zookeeper_outage_is_no_longer_shown_as_the_controller(
     sandbox: Sandbox, tmp_path: Path
 ) -> None:
-    address, state = ("-b", sandbox.bootstrap_servers), {"XDG_STATE_HOME": str(tmp_path / "state")}
+    address = ("-b", sandbox.bootstrap_servers)
+    state = {"XDG_STATE_HOME": str(tmp_path / "state")}
     with Terminal(ktui(*address), env=state, columns=160) as console:
         console.wait_for("● OK", SERVER_PATIENCE_S)
         controller = json.loads(run(state, "status", "--json", *address).stdout)["controller"]["id"]

@@ -35,7 +35,9 @@ class Site:
     """One broker, whose `zookeeper.connect` leads ktui along the chosen route."""
 
     def __init__(self, sandbox, gate, secured, version):
-        self.sandbox, self.gate, self.secured = sandbox, gate, secured
+        self.sandbox = sandbox
+        self.gate = gate
+        self.secured = secured
         self.is_strict = version.startswith("2.")
         self.client = Librdkafka(sandbox.bootstrap_servers)
         self.choose("readable")
@@ -157,7 +159,8 @@ def test_ensemble_that_requires_sasl_logs_one_failure_in_ten_minutes(site, secur
 
     site.client.create("orders", assignment=[[1]])
     site.choose("sasl")
-    state, before = tmp_path / "state", failures()
+    state = tmp_path / "state"
+    before = failures()
     for expected in (1, 2):
         with ThreadPoolExecutor() as threads:
             runs = threads.map(lambda words: site.run(state, *words.split()), ["topic list", "status"] * 2)

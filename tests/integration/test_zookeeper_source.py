@@ -152,7 +152,8 @@ async def test_cluster_lookup_returns_the_cluster_id_and_brokers_from_znodes(
 async def test_partition_states_read_from_znodes_match_those_that_librdkafka_reports(
     healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
-    client, name = Librdkafka(healed.bootstrap_servers), f"states-{uuid4().hex[:8]}"
+    client = Librdkafka(healed.bootstrap_servers)
+    name = f"states-{uuid4().hex[:8]}"
     settings = {"min.insync.replicas": "2"}
     await asyncio.to_thread(client.create, name, 12, 3, settings=settings)
     await loaded_source.until(lambda: loaded_source.partitions == dict(client.metadata().partitions))
@@ -169,7 +170,8 @@ async def test_partition_states_read_from_znodes_match_those_that_librdkafka_rep
 async def test_controller_and_brokers_match_the_znodes_across_a_controller_failover(
     healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
-    client, name = Librdkafka(healed.bootstrap_servers), f"kill-{uuid4().hex[:8]}"
+    client = Librdkafka(healed.bootstrap_servers)
+    name = f"kill-{uuid4().hex[:8]}"
     doomed = f"{name}-doomed"
     await asyncio.to_thread(client.create, name, 6, 3)
     await asyncio.to_thread(client.create, doomed, 2, 3)

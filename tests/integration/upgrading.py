@@ -60,7 +60,8 @@ class Upgrading:
         """Run the commands that the report suggests for these rules, exactly as it prints them."""
         for fix in {finding["fix"] for finding in report["findings"] if finding["id"] in rules}:
             command, connection = fix.split(" --bootstrap-server ")
-            (program, *arguments), (servers, *options) = shlex.split(command), shlex.split(connection)
+            program, *arguments = shlex.split(command)
+            servers, *options = shlex.split(connection)
             assert program == "ktui"
             ran = self.real.ktui_at(servers, *arguments, *options)
             assert ran.returncode == 0, ran.stderr

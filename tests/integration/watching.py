@@ -42,7 +42,8 @@ class Watcher:
 
     def wait_for(self, what: str, fact: Callable[[ProblemsSnapshot], object]) -> ProblemsSnapshot:
         """Wait until the problems satisfy the condition, and report any others that appeared meanwhile."""
-        began, passed = time.monotonic(), dict.fromkeys([self._rows()])
+        began = time.monotonic()
+        passed = dict.fromkeys([self._rows()])
 
         def is_met(_: object) -> bool:
             passed[self._rows()] = None

@@ -31,7 +31,8 @@ def field_digests(recording: Recording) -> dict[str, str]:
     columns: dict[str, list[str]] = defaultdict(list)
     for step in range(STEPS + 1):
         player.play_until(recording.begins_at + (recording.ends_at - recording.begins_at) * step / STEPS)
-        problems, rates = player.shown.problems(), player.rates()
+        problems = player.shown.problems()
+        rates = player.rates()
         assert problems is not None
         state = {
             "snapshot": player.snapshot,

@@ -64,7 +64,8 @@ def network(
     **fields: object,
 ) -> ClusterSnapshot:
     """Return a cluster with every placement of three replicas. A restarted broker leads and follows nothing."""
-    ids, rows = range(1, size + 1), []
+    ids = range(1, size + 1)
+    rows = []
     for index, replicas in enumerate(permutations(ids, 3)):
         leader, *followers = (each for each in replicas if each not in restarted)
         isr = (leader, *(each for each in followers if not is_broken(leader, each)))

@@ -23,7 +23,8 @@ _WAIT_FOR_SCREEN: Final = Pilot._wait_for_screen
 async def until_idle(min_sleep: float = 0.0, max_sleep: float = 1.0) -> None:
     """Wait until no callback is ready, no timer is due soon, and no executor thread is busy."""
     loop: Any = asyncio.get_running_loop()
-    ends_at, passes = loop.time() + max_sleep, 0
+    ends_at = loop.time() + max_sleep
+    passes = 0
     while passes < PASSES and loop.time() < ends_at:
         await asyncio.sleep(0)
         due_at = min((timer.when() for timer in loop._scheduled if not timer.cancelled()), default=ends_at)

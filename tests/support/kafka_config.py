@@ -52,7 +52,8 @@ def probe(release: str, action: str, files: Sequence[Mapping[str, str]] = ()) ->
         Runtime(find_java(), SandboxMode.KRAFT, jars), "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"
     )
     with TemporaryDirectory() as directory:
-        given, results = Path(directory, "files.json"), Path(directory, "results.json")
+        given = Path(directory, "files.json")
+        results = Path(directory, "results.json")
         given.write_text(json.dumps(files))
         command = [*java, str(Path(__file__).with_name("ConfigProbe.java")), action, str(given), str(results)]
         ran = subprocess.run(command, capture_output=True, text=True, timeout=600, check=False)
@@ -74,7 +75,8 @@ def edge_settings(definitions: Iterable[Mapping[str, Any]], file: Mapping[str, s
 
 
 def _edge_values(definition: Mapping[str, Any], example: str | None) -> Iterator[str]:
-    kind, validator = definition["type"], definition["validator"]
+    kind = definition["type"]
+    validator = definition["validator"]
     choices = re.findall(r"[\w.-]*\w", validator) if validator.startswith("[") else []
     if kind in _MAXIMA:
         limits = [int(text) for text in (*choices, example or "") if re.fullmatch(r"-?\d+", text)]

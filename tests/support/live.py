@@ -33,7 +33,9 @@ class Live:
 
     def __init__(self, of: ConnectionConfig) -> None:
         self.feed = Feed(of)
-        self.snapshot, self.rates, self.timeline = ClusterSnapshot(), EMPTY_RATES, EMPTY_TIMELINE
+        self.snapshot = ClusterSnapshot()
+        self.rates = EMPTY_RATES
+        self.timeline = EMPTY_TIMELINE
         self.count = 0
         self.on_state: Callable[[ClusterState], None] = lambda state: None
         self._updated = threading.Condition()
@@ -50,7 +52,9 @@ class Live:
     def _take(self, picture: ClusterState) -> None:
         self.on_state(picture)
         with self._updated:
-            self.snapshot, self.rates, self.timeline = picture.snapshot, picture.rates, picture.timeline
+            self.snapshot = picture.snapshot
+            self.rates = picture.rates
+            self.timeline = picture.timeline
             self.count += 1
             self._updated.notify_all()
 

@@ -26,7 +26,8 @@ class LoopSliceProfiler:
         """The most frequently called function in the largest slice."""
         self.look_s = _LOOK_S
         """Each read advances the decoders' clock by this much, so that they yield by work done and not by time."""
-        self._profile, self._clock = Profile(), 0.0
+        self._profile = Profile()
+        self._clock = 0.0
         run = Handle._run
 
         def counted(handle: Handle) -> None:
@@ -51,7 +52,8 @@ class LoopSliceProfiler:
         called = self._profile.getstats()
         calls = sum(one.callcount for one in called)
         if calls > self.largest:
-            self.largest, self.where = calls, str(max(called, key=lambda one: one.callcount).code)
+            self.largest = calls
+            self.where = str(max(called, key=lambda one: one.callcount).code)
 
     async def most(self) -> int:
         """Return the number of calls in the largest slice so far, including the current one."""

@@ -217,7 +217,8 @@ def _fields(chance: random.Random, made: Any, messages: list[str]) -> None:
         if chance.random() < 0.6:
             field.type = chance.choice(_KINDS)
         else:
-            field.type, field.type_name = 11, chance.choice((*messages, *(f".{name}" for name in _OTHERS)))
+            field.type_name = chance.choice((*messages, *(f".{name}" for name in _OTHERS)))
+            field.type = 11
     entry = made.nested_type.add(name="ByNameEntry")
     entry.options.map_entry = True
     entry.field.add(name="key", number=1, type=_STRING, label=1)
@@ -230,7 +231,8 @@ def _fill(chance: random.Random, content: Any, depth: int) -> None:
         if chance.random() < 0.3:
             continue
         if field.message_type is not None and field.message_type.GetOptions().map_entry:
-            entries, value = getattr(content, field.name), field.message_type.fields[1]
+            entries = getattr(content, field.name)
+            value = field.message_type.fields[1]
             for _ in range(chance.randrange(3) if depth else 0):
                 if value.message_type is None:
                     entries[text(chance)] = _scalar(chance, value)

@@ -13,7 +13,8 @@ _CODE_TYPES: Final = (type, ModuleType, FunctionType, BuiltinFunctionType)
 def retained_bytes(*roots: object) -> int:
     """Return the size of all objects reachable from the roots, except classes, modules and functions."""
     seen: set[int] = set()
-    waiting, total = list(roots), 0
+    waiting = list(roots)
+    total = 0
     while waiting:
         each = waiting.pop()
         if id(each) in seen or isinstance(each, _CODE_TYPES):

@@ -89,8 +89,10 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
         return None
     if config.getoption("lf", False):
         return None  # A worker that collects no failed test would run all of its tests.
-    number, workers = _number(config.workerinput["workerid"]), config.workerinput["workercount"]
-    with_clusters, path = _cluster_workers(config, workers), os.path.relpath(collection_path, config.rootpath)
+    number = _number(config.workerinput["workerid"])
+    workers = config.workerinput["workercount"]
+    with_clusters = _cluster_workers(config, workers)
+    path = os.path.relpath(collection_path, config.rootpath)
     if with_clusters and path.startswith(INTEGRATION):
         return number >= with_clusters or None
     lot, owner = divmod(zlib.crc32(path.encode()), workers - with_clusters)

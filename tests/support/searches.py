@@ -57,7 +57,8 @@ async def search_with(
 async def scan_records(run: TailContext, records: Sequence[Record], topic: str = "t") -> None:
     made = [SampleRecord(each.offset, 1, each.key, each.value, list(each.headers)) for each in records]
     fetched = job(b"".join(batch(made[at : at + 4]) for at in range(0, len(made), 4)))
-    fetched.topic, fetched.sampler = topic, run.sampler
+    fetched.topic = topic
+    fetched.sampler = run.sampler
     run.sample_formats(fetched.data, fetched.batches)
     for step in scan(fetched, run):
         if step.missing is not None:

@@ -131,6 +131,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     """Skip the test files of other shards without importing them. Without `--shard`, skip only the soak tests."""
     if not collection_path.match("test_*.py") or not collection_path.is_relative_to(TESTS):
         return None
-    chosen, shards = config.getoption("shard"), shards_of(collection_path)
+    chosen = config.getoption("shard")
+    shards = shards_of(collection_path)
     is_skipped = set(chosen).isdisjoint(shards) if chosen else "soak" in shards
     return is_skipped or None

@@ -55,7 +55,8 @@ class TrackingProducer:
     ) -> None:
         def acknowledged(error: object, message: Any) -> None:
             if error is None:
-                partition, offset = message.partition(), message.offset()
+                partition = message.partition()
+                offset = message.offset()
                 if offset is None:  # The response was lost, and a later batch proved the delivery.
                     earlier = (one.offset for one in reversed(self.sent) if one.partition == partition)
                     offset = next(earlier, -1) + 1

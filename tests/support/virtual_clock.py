@@ -57,7 +57,8 @@ class VirtualClock:
             return self._now
         if not self._is_held:
             if (real := real_monotonic()) > self._read_at:
-                self._now, self._read_at = self._now + real - self._read_at, real
+                self._now = self._now + real - self._read_at
+                self._read_at = real
         elif get_ident() != self._thread:  # The loop may be blocked until this thread reaches a deadline.
             self.release()
         self._now += READ_S
@@ -75,7 +76,8 @@ class VirtualClock:
 
     def sleep(self, seconds: float) -> None:
         """Sleep until both the real clock and this one have advanced by `seconds`."""
-        epoch, ends_at = self.epoch, self.monotonic() + seconds
+        epoch = self.epoch
+        ends_at = self.monotonic() + seconds
         real_sleep(seconds)
         if get_ident() == self._thread:
             self._now = max(self._now, ends_at) if self._is_held else self._now
@@ -88,7 +90,8 @@ class VirtualClock:
         """Run this thread's event loops on virtual time, which starts at the real time."""
         self._now = self._read_at = real_monotonic()
         self.epoch = real_time() - self._now
-        self._is_held, self._has_children = False, other_work.has_children()
+        self._has_children = other_work.has_children()
+        self._is_held = False
         self._thread = get_ident()
         try:
             yield
@@ -98,13 +101,15 @@ class VirtualClock:
     @contextmanager
     def exact(self) -> Iterator[None]:
         """Count monotonic time from zero, and advance it only by skipping. Threads are not waited for."""
-        thread, began = self._thread, self.monotonic()
+        thread = self._thread
+        began = self.monotonic()
         self._thread, self._is_exact, self.epoch, self._now = get_ident(), True, self.time(), 0.0
         try:
             yield
         finally:
             self._read_at, self._now, self.epoch = real_monotonic(), began + self._now, self.epoch - began
-            self._thread, self._is_exact = thread, False
+            self._thread = thread
+            self._is_exact = False
 
     def governs_this_thread(self) -> bool:
         return get_ident() == self._thread and (self._is_exact or not self._has_children)
@@ -112,7 +117,8 @@ class VirtualClock:
     def release(self) -> None:
         """Run at real speed until the next iteration of the loop."""
         if self._is_held:
-            self._read_at, self._is_held = real_monotonic(), False
+            self._read_at = real_monotonic()
+            self._is_held = False
 
     def note_child(self) -> None:
         """Run at real speed for the rest of the test, which depends on another process."""
@@ -126,7 +132,8 @@ class VirtualClock:
                 assert timeout is not None, "nothing would ever happen"
                 self._now += timeout
             return ready
-        self._now, self._is_held = self.monotonic() + ITERATION_S, True
+        self._now = self.monotonic() + ITERATION_S
+        self._is_held = True
         if (ready := select(0)) or timeout == 0:
             return ready
         if (threads := other_work.working_threads()) or timeout is None:
@@ -137,7 +144,9 @@ class VirtualClock:
         return ready
 
     def _wait_for_threads(self, select: Select, timeout: float, threads: set[str]) -> list[Any]:
-        now, began, cpu_s = self._now, real_monotonic(), process_time()
+        now = self._now
+        began = real_monotonic()
+        cpu_s = process_time()
         ready = select(min(timeout, THREAD_POLL_S))
         is_computing = not ready and other_work.is_any_runnable(threads)
         ready = ready or select(0)
@@ -160,7 +169,8 @@ def _replace_clocks() -> None:
 
 
 def _observe_waits() -> None:
-    select, run_forever = DefaultSelector.select, asyncio.BaseEventLoop.run_forever
+    select = DefaultSelector.select
+    run_forever = asyncio.BaseEventLoop.run_forever
     execute_child = subprocess.Popen._execute_child
 
     def select_on_clock(selector: DefaultSelector, timeout: float | None = None) -> list[Any]:

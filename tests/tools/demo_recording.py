@@ -138,7 +138,8 @@ class Member(threading.Thread):
 
     def run(self) -> None:
         self._consumer.subscribe([self._topic])
-        partition, is_paused = [TopicPartition(self._topic, STUCK_PARTITION)], False
+        partition = [TopicPartition(self._topic, STUCK_PARTITION)]
+        is_paused = False
         while True:
             self._consumer.consume(2_000, 0.2)
             if self.is_stuck != is_paused:
@@ -188,7 +189,10 @@ class Director:
     def __init__(
         self, sandbox: Sandbox, session: RecordingSession, admin: AdminClient, stuck: Member
     ) -> None:
-        self._sandbox, self._session, self._admin, self._stuck = sandbox, session, admin, stuck
+        self._sandbox = sandbox
+        self._session = session
+        self._admin = admin
+        self._stuck = stuck
 
     async def play(self) -> None:
         await self._break_broker_and_clients()

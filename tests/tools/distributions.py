@@ -62,7 +62,8 @@ def build(folder: Path) -> tuple[Path, Path]:
     )
     if done.returncode != 0:
         raise RuntimeError(f"building failed:\n{done.stdout}{done.stderr}")
-    (wheel,), (sdist,) = folder.glob("*.whl"), folder.glob("kafka_ktui-*.tar.gz")
+    (wheel,) = folder.glob("*.whl")
+    (sdist,) = folder.glob("kafka_ktui-*.tar.gz")
     return wheel, sdist
 
 

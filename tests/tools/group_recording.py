@@ -38,7 +38,9 @@ from tests.support.pager.real_cases import CASES, END_AT, Stage
 WARM_UP_S: Final = 90
 SAMPLE_S: Final = 2
 OFFSETS: Final = "__consumer_offsets"
-SHARE_GROUP_DESCRIBE, STREAMS_GROUP_DESCRIBE, DESCRIBE_SHARE_GROUP_OFFSETS = 77, 89, 90
+SHARE_GROUP_DESCRIBE = 77
+STREAMS_GROUP_DESCRIBE = 89
+DESCRIBE_SHARE_GROUP_OFFSETS = 90
 
 
 class Recorder:
@@ -54,7 +56,8 @@ class Recorder:
         time.sleep(10)  # The new partitions need their leaders.
         self._partitions = {each.topic: each.num_partitions for each in topics}
         self._stage = Stage(address, int(time.time()) + WARM_UP_S)
-        self._broker, self._lock = ControllerSocket(int(address.rpartition(":")[2])), Lock()
+        self._broker = ControllerSocket(int(address.rpartition(":")[2]))
+        self._lock = Lock()
         self._producer = Producer({**self._stage.client, "linger.ms": 50})
         self._series: dict[str, dict[str, list[Any]]] = defaultdict(lambda: defaultdict(list))
 
@@ -100,7 +103,8 @@ class Recorder:
     def _read(self) -> None:
         """Note the records that a `read_committed` consumer gets, and each group's logged membership."""
         own = {"group.id": "recorder", "enable.auto.commit": False, "auto.offset.reset": "earliest"}
-        consumer, assigned = Consumer({**self._stage.client, **own}), set[tuple[str, int]]()
+        consumer = Consumer({**self._stage.client, **own})
+        assigned = set[tuple[str, int]]()
         while True:
             sizes = {**self._partitions, OFFSETS: 1}
             if new := {(name, index) for name, size in sizes.items() for index in range(size)} - assigned:
@@ -111,7 +115,9 @@ class Recorder:
                     self._note_record(record)
 
     def _note_record(self, record: Any) -> None:
-        at, key, value = round(record.timestamp()[1] / 1000 - self._stage.epoch), record.key(), record.value()
+        at = round(record.timestamp()[1] / 1000 - self._stage.epoch)
+        key = record.key()
+        value = record.value()
         if record.topic() != OFFSETS:
             self._note("records", f"{record.topic()}/{record.partition()}", at, record.offset())
         elif (
@@ -131,8 +137,10 @@ class Recorder:
         return self._broker.exchange(request, load_response_schema(api_key, version))
 
     def _sample_groups(self, at: int) -> None:
-        shares, streams = self._sample_share_groups(at), self._sample_streams_groups(at)
-        fetch, names = self._admin.list_consumer_group_offsets, [name for name in CASES if name not in shares]
+        shares = self._sample_share_groups(at)
+        streams = self._sample_streams_groups(at)
+        fetch = self._admin.list_consumer_group_offsets
+        names = [name for name in CASES if name not in shares]
         offsets = {name: fetch([ConsumerGroupTopicPartitions(name)])[name] for name in names}
         for name, described in self._admin.describe_consumer_groups(sorted({*names} - streams)).items():
             if described.exception() is None and (group := described.result()).state.name != "DEAD":

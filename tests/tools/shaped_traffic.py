@@ -41,7 +41,8 @@ def shaped_traffic(servers: str) -> Iterator[None]:
 
 
 def _produce(servers: str, is_over: Event) -> None:
-    producer, start = Producer({"bootstrap.servers": servers, "log_level": 0}), time.monotonic()
+    producer = Producer({"bootstrap.servers": servers, "log_level": 0})
+    start = time.monotonic()
     for second in range(_LIMIT_S):
         if is_over.wait(start + second - time.monotonic()):
             break

@@ -130,7 +130,8 @@ def fill(servers: str) -> None:
 
 def write_parcels(servers: str) -> None:
     """Write the interleaved histories of 200 parcels, the last of which has just been delivered."""
-    producer, now = Producer({"bootstrap.servers": servers, "partitioner": "murmur2_random"}), time.time()
+    producer = Producer({"bootstrap.servers": servers, "partitioner": "murmur2_random"})
+    now = time.time()
     events = [
         (now - 60 * minutes - 37.3 * (1_200 - parcel) - parcel * minutes % 5_303 / 97, parcel, fields)
         for parcel in range(1_000, 1_200)

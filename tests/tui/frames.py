@@ -67,7 +67,9 @@ def _lines(strips: Iterable[Strip], styles: StyleNames) -> Iterator[str]:
 
 def _runs(strip: Strip, styles: StyleNames) -> Iterator[str]:
     """Yield the styled runs, merging equal neighbours. Spaces count only if their style is visible."""
-    at, begun, last = 0, 0, ""
+    at = 0
+    begun = 0
+    last = ""
     for segment in (*strip, None):
         style = "" if segment is None else styles.of(segment.style)
         if segment is not None and segment.text.isspace() and not ("reverse" in style or "on " in style):
@@ -75,7 +77,8 @@ def _runs(strip: Strip, styles: StyleNames) -> Iterator[str]:
         if style != last:
             if last:
                 yield f"{begun}+{at - begun} {last}"
-            begun, last = at, style
+            begun = at
+            last = style
         at += 0 if segment is None else segment.cell_length
 
 

@@ -89,8 +89,10 @@ def _members(spec: GroupSpec) -> list[Member]:
 
 def _group(spec: GroupSpec) -> GroupDetail:
     status, behind_s, share = _PROGRESS[spec.behaviour]
-    members, count = _members(spec), spec.topic.partitions
-    per_s, end = spec.topic.per_s / count, _record_count(spec.topic) // count
+    members = _members(spec)
+    count = spec.topic.partitions
+    per_s = spec.topic.per_s / count
+    end = _record_count(spec.topic) // count
     parts = (
         part(
             index,

@@ -51,7 +51,8 @@ class FakeRates(RatesSnapshot):
         return tuple(RatePoint(first + second, value) for second, value in enumerate(values))
 
     def bytes_per_s(self, key: str | int | ClusterKey) -> BytesRate | None:
-        value, each = self.per_s(key), self.bytes_each.get(key)
+        value = self.per_s(key)
+        each = self.bytes_each.get(key)
         return None if value is None or each is None else BytesRate(value * each, RateMethod.LOG_GROWTH)
 
     def record_bytes(self, topic: str) -> float | None:

@@ -53,7 +53,8 @@ class ScriptedFeed:
         self.wanted_groups = NO_INTEREST
 
     def start(self, on_picture: StateCallback, say: Callable[[str], None]) -> None:
-        self.on_picture, self.say = on_picture, say
+        self.on_picture = on_picture
+        self.say = say
 
     def publish(self, snapshot: ClusterSnapshot | None = None, **parts: Any) -> None:
         """Publish a new snapshot, or other parts of the cluster state."""

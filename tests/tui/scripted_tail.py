@@ -66,7 +66,8 @@ class ScriptedTail:
         self._on_view(self.view)
 
     def want(self, spec: TailSpec) -> None:
-        before, self.spec = self.spec, spec
+        before = self.spec
+        self.spec = spec
         if spec.filter is not before.filter:
             self.received.append(spec.filter.text)
             self.view = replace(self.view, filter_revision=self.view.filter_revision + 1)

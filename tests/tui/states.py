@@ -322,7 +322,8 @@ def many_long_names() -> State:
     names = [f"{at:04d}.{LONG}"[:200] for at in range(1_000)]
     # Ignoring the isolated leader keeps the topics as problems of their own, whose titles have the long names.
     alone = (partition(at, (1, 2, 3), (1,)) for at in range(3))
-    model, short = topic("model", 3), topic("short", alone, settings=replace(SETTINGS, min_isr=1))
+    model = topic("model", 3)
+    short = topic("short", alone, settings=replace(SETTINGS, min_isr=1))
     topics = [replace(short if at % 100 == 7 else model, name=name) for at, name in enumerate(names)]
     kept = DiskSizes(
         1, {name: 3 * 1024**3 * (at + 1) for at, name in enumerate(names)}, sizes({}).directories

@@ -76,7 +76,8 @@ def test_every_screen_name_constant_belongs_to_a_registered_screen() -> None:
 
 
 def test_delete_shortcut_resolves_to_the_command_for_the_selected_resource_type() -> None:
-    delete, edit = BY_NAME["delete"], BY_NAME["edit-config"]
+    delete = BY_NAME["delete"]
+    edit = BY_NAME["edit-config"]
     assert resolve_command(delete, None) is delete
     assert resolve_command(delete, SelectedGroup("billing")).name == "delete-group"
     assert resolve_command(delete, SelectedConnector("sink")).name == "delete-connector"

@@ -55,7 +55,8 @@ async def test_rendered_screens_match_their_snapshots(
 async def publish(shown: Console, state: State) -> None:
     """Publish the state through the feed and advance the clock."""
     feed = shown.feed
-    feed.clocks.passed, feed._problems.limits = state.now - NOW, state.limits
+    feed.clocks.passed = state.now - NOW
+    feed._problems.limits = state.limits
     feed.publish(
         state.snapshot,
         rates=state.rates,
@@ -79,7 +80,8 @@ async def render_location(shown: Console, place: Location) -> list[Strip]:
             lambda: all(worker.is_finished for worker in shown.app.workers if worker.group == REBUILD)
         )
         await shown.settle()
-        before, strips = strips, shown.app.screen._compositor.render_strips()
+        before = strips
+        strips = shown.app.screen._compositor.render_strips()
         if strips == before:
             break
     return strips

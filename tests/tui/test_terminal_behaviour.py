@@ -66,7 +66,8 @@ def test_the_console_renders_in_256_colours_inside_tmux(tmp_path: Path) -> None:
     run = {"env": {**env, "PYTHONPATH": PATHS, "LC_ALL": "C.UTF-8"}, "capture_output": True, "text": True}
     subprocess.run([*tmux, "start-server", ";", *settings, *size, " ".join(CONSOLE)], check=True, **run)  # type: ignore[call-overload]
     try:
-        lines, until = [""], time.monotonic() + PROCESS_PATIENCE_S
+        lines = [""]
+        until = time.monotonic() + PROCESS_PATIENCE_S
         while not (is_fully_drawn(80, 24, lines) and any(TITLE in line for line in lines)):
             assert time.monotonic() < until, "\n".join(lines)
             shown = subprocess.run([*tmux, "capture-pane", "-p"], check=False, **run)  # type: ignore[call-overload]

@@ -41,7 +41,8 @@ def read_axes(text: str, day: datetime) -> Axes:
     lines = text.splitlines()
     marked = [(row, line) for row, line in enumerate(lines) if "┤" in line]
     values = [(row, number(line.partition("┤")[0])) for row, line in marked]
-    axis, labels = lines[-2], lines[-1]
+    axis = lines[-2]
+    labels = lines[-1]
     columns = [column for column, character in enumerate(axis) if character == "┬"]
     times = [(column, _time(labels, column, day)) for column in columns]
     inner = [pair for pair in times if 5 < pair[0] < len(axis) - 5]

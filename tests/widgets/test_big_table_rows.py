@@ -11,7 +11,8 @@ BODY = 23
 async def test_scrolling_a_table_does_not_rebuild_the_rows_that_stay_visible() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
-        table, model = app.table, Numbers(1_000)
+        table = app.table
+        model = Numbers(1_000)
         table.show(model)
         await pilot.press(*["down"] * (BODY - 1))
         assert shown_rows(table)[0] == "topic-0"

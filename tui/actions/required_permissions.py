@@ -46,7 +46,9 @@ class DataAccess:
         return required if self.instead is None else f"{required}, or {self.instead.text}"
 
 
-_TOPIC, _GROUP, _CLUSTER = ResourceKind.TOPIC, ResourceKind.GROUP, ResourceKind.CLUSTER
+_TOPIC = ResourceKind.TOPIC
+_GROUP = ResourceKind.GROUP
+_CLUSTER = ResourceKind.CLUSTER
 DESCRIBE_TOPIC: Final = RequiredPermission(AclOperation.DESCRIBE, _TOPIC)
 DESCRIBE_GROUP: Final = RequiredPermission(AclOperation.DESCRIBE, _GROUP)
 DESCRIBE_CLUSTER: Final = RequiredPermission(AclOperation.DESCRIBE, _CLUSTER)

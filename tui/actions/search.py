@@ -163,7 +163,8 @@ def _is_close_match(term: str, words: Collection[str]) -> bool:
 @cache
 def _build_index(command: Command) -> _Index:
     """Build and cache the search index of a command."""
-    names, keywords = (command.title, *command.aliases), tuple(_split_keywords(command))
+    names = (command.title, *command.aliases)
+    keywords = tuple(_split_keywords(command))
     words = _searchable_words((*names, *keywords))
     return _Index(
         frozenset(map(_normalize, names)),

@@ -237,7 +237,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def _apply_pending_state(self) -> None:
         """Take the pending cluster state, if any, and redraw the parts of the screen that it affects."""
         self._is_waiting = False
-        arrived, shown = self._mailbox.take(), self.state.cluster_state
+        arrived = self._mailbox.take()
+        shown = self.state.cluster_state
         if arrived is None:
             return
         is_displayed = self.state.take(state := arrived.picture)
@@ -262,7 +263,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     async def _apply_masks(self) -> None:
         """Replace the views, whose decoders have the masks from before the cluster was identified."""
-        outdated, self.state.tail = self.pages.forget_record_views(), None
+        outdated = self.pages.forget_record_views()
+        self.state.tail = None
         if self.pages.view in outdated:
             await self.show_place(self.page_stack.here)
         await self.pages.remove_children(outdated)
@@ -333,7 +335,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             return
         can_go_back = self.page_stack.can_go_back or self.state.settings.leads_back
         first = self.pages.view.priority_keys()
-        keymap, offered = self.state.settings.keymap, self.dispatch.offered()
+        keymap = self.state.settings.keymap
+        offered = self.dispatch.offered()
         if self.state.snapshot.is_metadata_frozen:  # An election needs the controller, so do not suggest one.
             offered = frozenset(name for name in offered if not BY_NAME[name].needs_leaders)
         offered -= self.pages.view.premature_commands()

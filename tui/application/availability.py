@@ -72,7 +72,8 @@ def disabled_reason(shown: ConsoleContext, command: Command) -> str | None:
 
 def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that this kind of console (live, replay or web) cannot run the command, or None if it can."""
-    settings, is_replay = shown.state.settings, shown.state.player is not None
+    settings = shown.state.settings
+    is_replay = shown.state.player is not None
     if is_replay and command.needs_cluster and not _works_in_demo(shown, command):
         return (
             NOT_IN_DEMO
@@ -136,7 +137,8 @@ def not_available_message(shown: ConsoleContext, command: Command) -> str:
     """Return a message that says the command is not available here and where to find it."""
     if (reason := shown.pages.view.why_unavailable(command.name)) is not None:
         return reason
-    message, where = f"{command.display_name} is not available here.", command.where
+    message = f"{command.display_name} is not available here."
+    where = command.where
     if where is None:
         return message
     if where.screen == shown.page_stack.here.screen:
@@ -160,7 +162,8 @@ def _changes_location(shown: ConsoleContext, command: Command) -> bool:
     The target can be another screen, another sort order of a list, a tab of a topic, or another subject on a
     screen with a picker.
     """
-    place, here = target_location(shown, command), shown.page_stack.here
+    place = target_location(shown, command)
+    here = shown.page_stack.here
     is_choosing = here.subject is None and SCREENS[here.screen].choice
     if place is not None and (is_choosing or (command.name in SCREENS and SCREENS[command.name].choice)):
         return place != here

@@ -222,7 +222,8 @@ class CommandDispatcher:
         """
         if name not in SCREENS:
             return None
-        place, here = Location(name), self._host.page_stack.here
+        place = Location(name)
+        here = self._host.page_stack.here
         returns = here == place or (SCREENS[name].resumes and here.screen != name)
         return self._last_locations.get(name, place) if returns else place
 
@@ -266,7 +267,8 @@ class CommandDispatcher:
             """Open the screen that offers the command and show instructions, or explain why the command is
             unavailable.
             """
-            host, where = self._host, command.where
+            host = self._host
+            where = command.where
             if reason := disabled_reason(host, command) or (
                 where and disabled_reason(host, BY_NAME[where.screen])
             ):
@@ -289,7 +291,8 @@ class CommandDispatcher:
 
     async def run_typed(self, order: ParsedCommand) -> None:
         """Run a command from the command line with its argument. Raises CommandError if it cannot run."""
-        command, argument = order.command, order.argument
+        command = order.command
+        argument = order.argument
         if command.name == "seek" and self._host.state.player is None:
             command = BY_NAME["earlier"]
         # A word without a target of its own acts on the selection, exactly as its key does.
@@ -331,7 +334,8 @@ class CommandDispatcher:
 
     def _typed_location(self, name: str, argument: str) -> Location:
         """Return what a screen's command opens. `orders-3` means a partition, unless a topic has that name."""
-        screen, topics = SCREENS[name], self._host.state.snapshot.topics
+        screen = SCREENS[name]
+        topics = self._host.state.snapshot.topics
         location = screen.location_for(argument)
         subject = str(location.subject)
         named = None if topics.get(subject) else named_partition(subject, topics)
@@ -355,7 +359,8 @@ class CommandDispatcher:
             # For example, after an upgrade. A crash would interrupt running changes.
             self._host.refuse(log_unexpected_error(error, f"the {SCREENS[place.screen].label} screen"))
             return
-        stack, page = self._host.page_stack, page_at(place)
+        stack = self._host.page_stack
+        page = page_at(place)
         if page is not None and page == page_at(stack.here):
             stack.switch_tab(place)
         else:
@@ -372,7 +377,8 @@ class CommandDispatcher:
 
     async def leave_deleted_topic(self, name: str) -> None:
         """Remove a deleted topic's screens from the history. If one is displayed, go to Topics or the review."""
-        stack, before = self._host.page_stack, self._host.page_stack.here
+        stack = self._host.page_stack
+        before = self._host.page_stack.here
         places = [Location(screen.name, name) for screen in SCREENS.values() if screen.shows_one_topic]
         for place in places:
             stack.forget(place)
@@ -385,7 +391,8 @@ class CommandDispatcher:
 
     async def _back(self) -> None:
         """Clear the user's filter if there is one, or else return to the previous location, or else clear the marks."""
-        view, here = self._host.pages.view, self._host.page_stack.here
+        view = self._host.pages.view
+        here = self._host.page_stack.here
         # A filter that came with a link was not typed by the user, so it is not cleared first.
         is_filter_of_place = view.filter_text == (
             here.subject if here.screen == ScreenName.PROBLEMS else here.start and here.aspect
@@ -512,12 +519,16 @@ class CommandDispatcher:
 
     def _copy_selection(self) -> None:
         """Copy the view's selected text to the clipboard and confirm it."""
-        view, state = self._host.pages.view, self._host.state
-        text, name = view.clipboard_text(), view.clipboard_name()
+        view = self._host.pages.view
+        state = self._host.state
+        text = view.clipboard_text()
+        name = view.clipboard_name()
         previous, at = self._copied_row
         self._copied_row = name, state.monotonic()
         if name is not None and name == previous and state.monotonic() - at < _COPY_AGAIN_S:
-            text, name, self._copied_row = name, None, (None, 0.0)
+            text = name
+            name = None
+            self._copied_row = (None, 0.0)
         if text:
             self._host.copy_to_clipboard(text)
             hint = f"  (press {state.key('copy')} again for only the {view.clipboard_name_label})"
@@ -542,7 +553,8 @@ class CommandDispatcher:
 
         Without a format, run the view's own export if it has one, or else save a screenshot and the table as CSV.
         """
-        view, screen = self._host.pages.view, self._host.page_stack.here.screen
+        view = self._host.pages.view
+        screen = self._host.page_stack.here.screen
         if file_format not in ("", *EXPORT_FORMATS):
             raise CommandError(f"Unknown format {file_format!r}. Choose from: {', '.join(EXPORT_FORMATS)}.")
         if file_format == "screenshot":

@@ -19,7 +19,9 @@ from ktui.tui.views.view import View
 
 def open_help(app: App[Any], dispatch: CommandDispatcher, view: View, screen: str) -> None:
     """Show the actions of a view, with its legend and the full reference one key further."""
-    state, offered, keymap = view.state, dispatch.offered(), dispatch.keymap
+    state = view.state
+    offered = dispatch.offered()
+    keymap = dispatch.keymap
     unlock = {"lock": "unlock"} if state.settings.lock.is_locked else {}
     actions = screen_actions(view.ABOUT, {**view.priority_keys(), **unlock}, offered, keymap)
     labels = view.shown_keys()

@@ -52,7 +52,8 @@ class CommandProvider(Provider):
     async def search(self, query: str) -> AsyncIterator[Hit]:
         """Yield the commands and themes that match the query. Loose matches appear only if there is no close match."""
         host = cast("HasDispatch", self.app)
-        offered, is_replay = host.dispatch.offered(), host.state.player is not None
+        offered = host.dispatch.offered()
+        is_replay = host.state.player is not None
         found = [result for result in search(query, offered) if is_replay or not result.command.in_replay]
         has_close_match = bool(found) and found[0].match >= Match.DESCRIPTION
         for rank, (command, match) in enumerate(found):

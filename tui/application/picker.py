@@ -50,13 +50,15 @@ class Picker(Dialog[Location | None]):
 
     def __init__(self, action: str, kind: Kind, choices: Sequence[Choice]) -> None:
         super().__init__()
-        self._action_name, self._kind = action, kind
+        self._action_name = action
+        self._kind = kind
         self._choices = {choice.name: choice for choice in choices}
         self._typed = ""
         names = ColumnSpec("name", kind.upper(), 24, grow=True, min_width=16, holds_names=True)
         self._table = BigTable((names, ColumnSpec("state", "STATE", 20, holds_status=True)))
         self._table.styles.height = HEADER_HEIGHT + max(_MIN_ROWS, len(choices))
-        self._full_name, self._key_bar = LinesPanel(), KeyBar()
+        self._full_name = LinesPanel()
+        self._key_bar = KeyBar()
 
     def compose_boxes(self) -> ComposeResult:
         yield self.make_box(f"Select a {self._kind}", self._table, self._full_name, self._key_bar)

@@ -29,7 +29,8 @@ class PinnedTail(LinesPanel):
         self.set_class(tail.has_pane, "-open")
         if not tail.has_pane or is_frozen:
             return
-        width, rows = self.app.size.width, min(_MAX_ROWS, max(_MIN_ROWS, self.app.size.height // 6))
+        width = self.app.size.width
+        rows = min(_MAX_ROWS, max(_MIN_ROWS, self.app.size.height // 6))
         title, *records = tail.pane(width, rows)
         self.show((title, *records, *[()] * (rows - len(records))))
 

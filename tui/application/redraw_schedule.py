@@ -22,7 +22,8 @@ class RedrawSchedule:
 
     def mark_drawn(self) -> None:
         """Record that the screen is being redrawn now, and leave idle mode."""
-        self._drawn_at, self._is_idle = self._clock(), False
+        self._drawn_at = self._clock()
+        self._is_idle = False
 
     def mark_idle(self) -> None:
         """Record that an update arrived in which only the time had changed."""

@@ -61,7 +61,8 @@ async def request_replay(state: ConsoleState, text: str) -> None:
     The replay starts at the time given in `text`, or by default at the time this console started. Raises
     CommandError if there is nothing to show.
     """
-    name, now = state.settings.name, state.now()
+    name = state.settings.name
+    now = state.now()
     try:
         directory = profile_recording_directory(name)
         if directory is None:

@@ -32,7 +32,8 @@ def _create_replay_app(live: KtuiApp, past: OpenedRecording) -> KtuiApp:
     from ktui.tui.actions.screens import BY_NAME as SCREENS
     from ktui.tui.application.app import KtuiApp
 
-    state, screen = live.state, _root_screen(live)
+    state = live.state
+    screen = _root_screen(live)
     state.feed.look_at_groups(NO_INTEREST)
     keys = (
         f"Press {state.key('pause')} to play or {state.key('quit')} to return to the live console. Use :seek to "
@@ -72,6 +73,7 @@ def _recreate_app(exited: KtuiApp) -> KtuiApp:
 
     state = exited.state
     app = KtuiApp(state.feed, replace(_current_settings(exited), first_screen=_root_screen(exited)))
-    app.state.times, app.state.pace = state.times, state.pace
+    app.state.times = state.times
+    app.state.pace = state.pace
     app.state.take(state.cluster_state)
     return app

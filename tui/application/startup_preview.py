@@ -127,8 +127,10 @@ class StartupPreview:
 
     def _topic_lines(self, state: ClusterState) -> Iterator[Line]:
         """Yield the title, the column headers and as many topic rows as fit in the terminal."""
-        topics, width = state.snapshot.topics, self._columns - SCROLLBAR
-        held, column = TopicColumnWidths.from_snapshot(state.snapshot), default_sort_column(topics)
+        topics = state.snapshot.topics
+        width = self._columns - SCROLLBAR
+        held = TopicColumnWidths.from_snapshot(state.snapshot)
+        column = default_sort_column(topics)
         spark_width = fitting_spark_width(self._columns, held, column)
         context = replace(
             TopicRowContext.from_snapshot(state.snapshot, state.problems),

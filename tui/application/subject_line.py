@@ -43,7 +43,8 @@ def subject_lines(subject: Subject, width: int) -> tuple[Line, ...]:
     if not subject.chain:
         return ()
     first, *parents = subject.chain
-    noun, name = TextRun(f" {_NOUNS.get(first.kind, first.kind)} ", Tone.MUTED), safe(first.full_name)
+    noun = TextRun(f" {_NOUNS.get(first.kind, first.kind)} ", Tone.MUTED)
+    name = safe(first.full_name)
     line: Line = (noun, TextRun(name))
     if cell_width(line) > width:
         return tuple((TextRun(piece),) for piece in chop_cells(name, max(2, width))[:_MAX_LINES])

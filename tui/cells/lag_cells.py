@@ -137,7 +137,8 @@ def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
     is_lower_bound = seen.is_behind_at_least or (isinstance(seen, GroupDetail) and bool(seen.uncommitted))
     if seconds is None:
         parts = (seen.parts or ()) if isinstance(seen, GroupDetail) else (seen,)
-        seconds, is_lower_bound = max((part.behind_s or 0.0 for part in parts), default=0.0), True
+        seconds = max((part.behind_s or 0.0 for part in parts), default=0.0)
+        is_lower_bound = True
         has_lag_data = seen.lag is not None or any(part.committed is not None for part in parts)
         # A small bound would reassure, although the rest may be hours behind.
         if seconds < NORMAL_TIME_LAG_S:
@@ -186,7 +187,8 @@ def catch_up_cell(detail: GroupDetail | None) -> TextRun:
         return TextRun("", Tone.MUTED)
     if _has_left(detail):
         return TextRun(NONE, Tone.MUTED)
-    trend, seconds = detail.trend, detail.catch_up_s
+    trend = detail.trend
+    seconds = detail.catch_up_s
     if trend is None:
         return TextRun(READING, Tone.MUTED)
     if abs(trend) < STEADY_THRESHOLD or seconds is None:
@@ -254,7 +256,8 @@ def lag_history_cell(past: LagTimeline, width: int) -> Cell:
     """
     if len(past) < 2 or width <= 0:
         return TextRun("", Tone.MUTED)
-    (first, _), (newest, _) = past[0], past[-1]
+    first, _ = past[0]
+    newest, _ = past[-1]
     values = _resample_lag(past)
     used_width = max(1, width * (newest - first + 1) // PAST_STEPS)
     (drawn,) = colour_sparkline(render_sparkline(values, used_width).rjust(width))
@@ -265,9 +268,11 @@ def _resample_lag(history: LagTimeline) -> Values:
     """Return one lag value per step, carrying each sample forward for a limited time and using None for longer gaps."""
     known = dict(history)
     values: list[float | None] = []
-    held, until = 0, 0
+    held = 0
+    until = 0
     for step in range(history[0][0], history[-1][0] + 1):
         if step in known:
-            held, until = known[step], step + HELD_STEPS
+            held = known[step]
+            until = step + HELD_STEPS
         values.append(held if step < until else None)
     return tuple(values)

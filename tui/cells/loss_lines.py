@@ -68,7 +68,8 @@ def loss_line(
 
     For example: `at min ISR   9   orders ×6   payments ×3   one more failure blocks acks=all writes`.
     """
-    (label, tone, _), meaning = LOSSES[loss], _meaning(damage, loss, config_age_s)
+    label, tone, _ = LOSSES[loss]
+    meaning = _meaning(damage, loss, config_age_s)
     count = _total(damage, loss)
     is_broken = tone is Tone.BAD
     start: Line = (

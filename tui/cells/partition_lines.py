@@ -114,7 +114,8 @@ def _partition_line(
     label: str, topic: Topic, index: int, states: BrokerStates, width: int, impact: str | None
 ) -> Line:
     """Format one partition's name, leader, replicas, ISR, state and impact as a line."""
-    partition, partition_class = partition_at(topic.table, index), _partition_class(topic, index)
+    partition = partition_at(topic.table, index)
+    partition_class = _partition_class(topic, index)
     state = partition_state_text(topic, partition, states.stalls)
     cells = (
         TextRun(label),

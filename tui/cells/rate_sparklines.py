@@ -79,7 +79,8 @@ def draw(
 
 def sparkline(rates: RatesSnapshot, key: RateKey, width: int, top: float | None = None) -> Line:
     """Return a coloured sparkline. If other topics show a past that this one lacks, its empty part says so."""
-    drawn, past = draw(rates, key, width, top), rates.past
+    drawn = draw(rates, key, width, top)
+    past = rates.past
     if (
         past
         and key in past.missing
@@ -122,7 +123,8 @@ def _all_cells(rates: RatesSnapshot, key: RateKey, width: int, past_key: RateKey
         return _NO_CELLS
     span = span_s(rates, width, of_partitions=isinstance(key, tuple))
     if span == width:
-        cells, batch = rates.spark(key, width), 0.0
+        cells = rates.spark(key, width)
+        batch = 0.0
     else:
         full, _, batch = _FULL_CELLS.get(rates, key, past_key, width, span)
         newest = rates.per_s(key)
@@ -146,7 +148,8 @@ class _FullCells:
     ) -> _Cells:
         source = rates.topics.tiers[1][-1] if rates.topics.tiers[1] else rates
         if source is not self._source:
-            self._source, self._cells = source, {}
+            self._source = source
+            self._cells = {}
         cell_s = span / width
         first = rates.at // cell_s - width + 1
         if (entry := (key, past_key, width, span, first, rates.past)) not in self._cells:
@@ -193,9 +196,11 @@ def _is_batched(rates: RatesSnapshot, key: RateKey) -> bool:
 
 def _means(periods: Sequence[Period], since: float, cell_s: float, count: int) -> Values:
     """Return the mean rate in each cell, or None if less than half of it was measured."""
-    records, known = [0.0] * count, [0.0] * count
+    records = [0.0] * count
+    known = [0.0] * count
     for start, end, rate in periods:
-        left, right = (start - since) / cell_s, (end - since) / cell_s
+        left = (start - since) / cell_s
+        right = (end - since) / cell_s
         cell = int(left) if left > 0 else 0
         while cell < right and cell < count:  # `min` and `max` would take most of this loop's time.
             share = (right if right < cell + 1 else cell + 1) - (left if left > cell else cell)

@@ -33,14 +33,16 @@ def heights(cells: Values, cell_s: float, batch: float) -> Values:
     if sum(busy) * cell_s < _MIN_RECORDS:
         return tuple(rate and 1 for rate in cells)
     usual = median(busy)
-    low, high = usual / _VISIBLE, usual * _VISIBLE
+    low = usual / _VISIBLE
+    high = usual * _VISIBLE
     if len(busy) == len(cells) and low <= min(busy) and max(busy) <= high:  # Most busy topics are steady.
         return (_USUAL_HEIGHT,) * len(cells)
     batch = min(batch, usual * cell_s)  # A larger one is from a time when the topic was far busier.
     drawn = [None if rate is None else _USUAL_HEIGHT for rate in cells]
     rates = [usual if rate is None else rate for rate in cells]
     for run in runs_of([rate > high for rate in rates]) + runs_of([rate < low for rate in rates]):
-        records, expected = cell_s * sum(rates[run.start : run.stop]), cell_s * usual * len(run)
+        records = cell_s * sum(rates[run.start : run.stop])
+        expected = cell_s * usual * len(run)
         if surprise(records, expected) > _DRAWN_SURPRISE and abs(records - expected) > 1.5 * batch:
             for place in run:
                 drawn[place] = 1 + bisect_left(_RATIOS, rates[place] / usual)
@@ -63,7 +65,8 @@ def dips(frames: Sequence[Period], usual: float, batch: float) -> list[Period]:
     deep = usual / FACTOR
 
     def is_beyond_chance(frame: Period) -> bool:
-        records, expected = frame.rate * (frame.end - frame.start), usual * (frame.end - frame.start)
+        records = frame.rate * (frame.end - frame.start)
+        expected = usual * (frame.end - frame.start)
         return expected - records > 2 * batch and surprise(records, expected) > _DIP_SURPRISE
 
     runs = runs_of([frame.rate < deep and is_beyond_chance(frame) for frame in frames])

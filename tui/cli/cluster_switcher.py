@@ -76,11 +76,13 @@ class ClusterSwitcher:
 
     def choose_next(self, feed: Feed, address: str) -> ConnectionConfig:
         """Prompt for the next cluster after the user has left a console to switch clusters."""
-        current, message = feed.cluster.target, ""
+        current = feed.cluster.target
+        message = ""
         try:
             config = _read_valid_config()
         except ConfigError as error:  # The file is being edited, so keep the previous clusters.
-            config, message = Config() if self._known is None else self._known.config, str(error)
+            config = Config() if self._known is None else self._known.config
+            message = str(error)
         if self._known is None and not message and not _listed_profiles(config):
             feed.stop()
             self._has_options = False
@@ -117,7 +119,8 @@ class ClusterSwitcher:
         known = self._known_clusters(config)
         known.apply_config(config)
         while True:
-            action, message = self._run_list_app(known, has_way_back=current is not None, message=message), ""
+            action = self._run_list_app(known, has_way_back=current is not None, message=message)
+            message = ""
             try:
                 if (target := self._perform_action(action, known, current)) is not None:
                     if current is None:
@@ -169,7 +172,8 @@ class ClusterSwitcher:
                     _read_valid_config(), replace(target, is_read_only=bool(self._options["read_only"]))
                 )
                 if self._list_position is not None:
-                    self._list_position.chosen, self._list_position.filter = target.name, ""
+                    self._list_position.chosen = target.name
+                    self._list_position.filter = ""
             case ChooseOther():
                 chosen = choose_other_target(self._effective_options())
                 known.apply_config(_read_valid_config())

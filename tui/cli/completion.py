@@ -139,7 +139,8 @@ def bash_replacements(typed: str, replaced: str, endings: list[str]) -> list[str
     """Return what bash must insert to continue the word with each ending. Unlike zsh and fish, it quotes nothing."""
     if not typed.endswith(replaced):  # The cursor is inside the word.
         return []
-    quote, is_escaping = "", False
+    quote = ""
+    is_escaping = False
     for character in typed:
         if is_escaping or (character == "\\" and quote != "'"):
             is_escaping = not is_escaping

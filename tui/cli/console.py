@@ -119,7 +119,8 @@ def run_console(
         display_name = name or target.name or primary_address(target)
         if target.via is not None and not terminal.is_served():  # a browser visitor cannot be prompted
             target.via.log_in()
-        is_topic_list, charset = screen == "topics" and topic is None, detect_charset(config.wants_ascii)
+        is_topic_list = screen == "topics" and topic is None
+        charset = detect_charset(config.wants_ascii)
         with first_frame(display_name, "connecting…", charset), freeze_allocations(MIN_OBJECTS_TO_FREEZE):
             feed = (others and others.existing_feed(target)) or _start_feed(
                 target, display_name, config, has_topics=is_topic_list

@@ -91,9 +91,11 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
 
             logging.getLogger("ktui").warning("command failed: %s", error)
             print_error(_with_suggestion(error))
-        code, failure = exit_code_for(error), error
+        code = exit_code_for(error)
+        failure = error
     except Exception as error:  # noqa: BLE001 - it is reported
-        code, failure = report_internal_error(error), error
+        code = report_internal_error(error)
+        failure = error
     for note in () if isinstance(failure, SignalError) else notes:  # A stream has outlived its first read.
         print_note(note)
     remove_partial_files()

@@ -56,10 +56,8 @@ class CliCommand(click.Command):
             add_completions(ctx)
         forwarded = 0 if isinstance(self, click.Group) else ctx.meta.get(FORWARDED_ARG_COUNT, 0)
         typed = self.native_args(ctx, args[forwarded:])
-        takes_extra, ctx.allow_extra_args = (
-            ctx.allow_extra_args,
-            True,
-        )  # Click's error would not say what to do.
+        takes_extra = ctx.allow_extra_args
+        ctx.allow_extra_args = True  # Click's error would not say what to do.
         rest = super().parse_args(ctx, self.native_args(ctx, args))
         if not ctx.resilient_parsing:
             if rest and not takes_extra:

@@ -183,7 +183,9 @@ def translate_kafka_flags(context: click.Context, path: str, args: Sequence[str]
         if isinstance(option, click.Option)
         for flag in (*option.opts, *option.secondary_opts)
     }
-    rules, remaining, tokens = _rules_for(context, path, options), list(reversed(args)), list[_Token]()
+    rules = _rules_for(context, path, options)
+    remaining = list(reversed(args))
+    tokens = list[_Token]()
     while remaining and remaining[-1] != "--":
         word = remaining.pop()
         flag = word.partition("=")[0] if word.startswith("--") else word[:2]

@@ -29,7 +29,8 @@ def parse_public_url(text: str) -> PublicUrl:
     """Parse the option's value. Raises ConfigError, which does not quote it, because it may have a password."""
     try:
         url = urlsplit(text.strip())
-        port, hostname = url.port, (url.hostname or "").encode("idna").decode()
+        port = url.port
+        hostname = (url.hostname or "").encode("idna").decode()
     except ValueError:
         raise _error("has an invalid host or port") from None
     if url.scheme not in _DEFAULT_PORTS or not _HOSTNAME.fullmatch(hostname):

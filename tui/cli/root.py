@@ -207,12 +207,15 @@ def _forward_console_options(context: click.Context, command: click.Command, res
     An option that the subcommand does not accept is ignored with a notice, so that a shell alias may include
     it. The exception is `--topic`, which raises UsageError.
     """
-    index, name = 0, f"ktui {command.name}"
+    index = 0
+    name = f"ktui {command.name}"
     if isinstance(command, click.Group):
         subcommand = command.get_command(context, rest[0]) if rest else None
         if subcommand is None:
             return rest
-        index, name, command = 1, f"{name} {rest[0]}", subcommand
+        index = 1
+        name = f"{name} {rest[0]}"
+        command = subcommand
     accepted = {
         flag
         for option in command.params

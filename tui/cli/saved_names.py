@@ -35,7 +35,8 @@ def save_names(target: ConnectionConfig, kind: Kind, names: Iterable[str]) -> No
 
     A name with control characters is left out: a shell would print it raw, or split it into several.
     """
-    path, data = _path(target, kind), "\n".join(filter(str.isprintable, names)).encode()
+    path = _path(target, kind)
+    data = "\n".join(filter(str.isprintable, names)).encode()
     with suppress(OSError, ImportError):
         if not path.exists():
             make_private_directory(path.parent)

@@ -115,7 +115,8 @@ def _parameter_source(name: str) -> ParameterSource | None:
 
 def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
     """Build a connection config from the options alone."""
-    servers, controllers = given["bootstrap_server"], given["bootstrap_controller"]
+    servers = given["bootstrap_server"]
+    controllers = given["bootstrap_controller"]
     via = parse_optional_tunnel(given["via"])
     return ConnectionConfig(
         bootstrap_servers=parse_addresses(servers, "--bootstrap-server") if servers else (),

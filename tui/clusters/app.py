@@ -216,7 +216,8 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
 
     def _redraw(self) -> None:
         """Filter and sort the summaries, then update the board and the key hints."""
-        list_state, facts = self._list_state, replace(self._facts, times=self._list_state.times)
+        list_state = self._list_state
+        facts = replace(self._facts, times=self._list_state.times)
         shown = sorted(
             (summary for summary in facts.everything if self._matches_filter(summary)),
             key=_SORT_KEYS[list_state.order],

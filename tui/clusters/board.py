@@ -45,7 +45,8 @@ class ClusterBoard(Widget):
 
     def show(self, page: Sequence[PageLine], selected: str | None) -> None:
         """Display a page with the `selected` cluster highlighted, and repaint the changed lines."""
-        before, self._page = self._lines, page
+        before = self._lines
+        self._page = page
         self._lines = [(line, cluster is not None and cluster == selected) for line, cluster in page]
         rows = range(max(len(before), len(page)))
         if changed := [y for y in rows if before[y : y + 1] != self._lines[y : y + 1]]:

@@ -40,9 +40,11 @@ def day_bar(summary: ClusterSummary, now: float, width: int) -> Line:
     step_s = DAY_S / width
     first = int(now // step_s) - width + 1
     states: list[HealthState | None] = [None] * width
-    healthy_s, healthy_until = [0.0] * width, 0.0
+    healthy_s = [0.0] * width
+    healthy_until = 0.0
     for since, until, state in sorted(_health_intervals(summary, now)):
-        begin, end = max(since, now - DAY_S), min(until, now)
+        begin = max(since, now - DAY_S)
+        end = min(until, now)
         for cell in range(max(0, int(begin // step_s) - first), int(end // step_s) - first + 1):
             states[cell] = max(states[cell], state, key=_WEIGHT.__getitem__)
             if state is HealthState.WELL:  # Count time that both histories cover only once.

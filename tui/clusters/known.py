@@ -57,7 +57,8 @@ class KnownClusters:
 
     def add(self, config: Config, target: ConnectionConfig) -> None:
         """Start polling a newly created profile, using `target`, which holds the password that the user entered."""
-        self.config, name = config, str(target.name)
+        self.config = config
+        name = str(target.name)
         self._add(name, self._profile(name)).start_feed(Feed(target))
 
     def hide(self, name: str) -> None:
@@ -87,7 +88,8 @@ class KnownClusters:
                 name = profile.name
                 is_temporary = has_options or not profile.is_in_all_clusters
             else:
-                name, profile = address if target.name is None else f"{target.name} at {address}", None
+                name = address if target.name is None else f"{target.name} at {address}"
+                profile = None
                 is_temporary = target.allows_writes and has_options
             if is_temporary:
                 self._temporary.add(name)

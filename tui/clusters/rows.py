@@ -142,7 +142,8 @@ def _quorum_cell(snapshot: ClusterSnapshot) -> TextRun:
         return TextRun("-", Tone.MUTED)
     if snapshot.quorum is None or snapshot.controller is None:
         return _UNKNOWN_CELL
-    voters, lagging = len(snapshot.quorum.voters), len(lagging_voters(snapshot))
+    voters = len(snapshot.quorum.voters)
+    lagging = len(lagging_voters(snapshot))
     return TextRun(f"{voters - lagging} of {voters}", Tone.WARN if lagging else Tone.NORMAL)
 
 
@@ -150,7 +151,8 @@ def _partitions_cell(snapshot: ClusterSnapshot) -> TextRun:
     """Return the cell with the partition count, and with the number of unhealthy partitions if there are any."""
     if not snapshot.knows_topics:
         return _UNKNOWN_CELL
-    health, count = snapshot.topics.health, number(snapshot.topics.partition_count)
+    health = snapshot.topics.health
+    count = number(snapshot.topics.partition_count)
     if stopped := health.offline + health.under_min_isr:
         return _affected_count_cell(stopped, Severity.RED, count)
     if health.troubled:
@@ -162,7 +164,8 @@ def _partitions_cell(snapshot: ClusterSnapshot) -> TextRun:
 
 def _groups_cell(summary: ClusterSummary) -> TextRun:
     """Return the cell with the consumer group count, and with the number of groups that have problems."""
-    groups, problems = summary.picture.groups, summary.problems.of(*GROUP_PROBLEM_KINDS)
+    groups = summary.picture.groups
+    problems = summary.problems.of(*GROUP_PROBLEM_KINDS)
     count = number(len(groups.by_name))
     topics = summary.picture.snapshot.topics
     if blocked := {name for name, detail in groups.details.items() if offline_in(detail, topics)}:

@@ -37,7 +37,8 @@ def status_line(summary: ClusterSummary, times: TimeFormatter, now: float, width
 
     A name in the status is truncated before the duration is.
     """
-    tone, duration = HEALTH_SYMBOLS[summary.health].tone, _duration_suffix(summary, times, now)
+    tone = HEALTH_SYMBOLS[summary.health].tone
+    duration = _duration_suffix(summary, times, now)
     if summary.told is not None:
         return TextRun(safe(summary.told.summary or "problem reported"), tone), TextRun(duration, tone)
     if summary.worst is not None:

@@ -101,7 +101,8 @@ def merge_watcher_history(summary: ClusterSummary, watcher: HealthHistory, now: 
     """Add the `ktui watch` history to a summary, and adopt its problem if that is worse than this process can
     see yet.
     """
-    summary, reported = replace(summary, watcher=watcher), watcher.current(now)
+    summary = replace(summary, watcher=watcher)
+    reported = watcher.current(now)
     if (
         reported is None
         or reported.state not in (HealthState.RED, HealthState.AMBER)
@@ -128,7 +129,8 @@ def health_since(summary: ClusterSummary, now: float) -> tuple[float | None, boo
     """
     if summary.told is not None:
         return state_began_at(summary.watcher, now, summary.told.state, summary.told.key) or (None, True)
-    worst, state = summary.worst, HISTORY_STATES.get(summary.health)
+    worst = summary.worst
+    state = HISTORY_STATES.get(summary.health)
     if worst is not None and not worst.is_at_least:
         return worst.since, False
     key = None if worst is None else worst.key

@@ -99,7 +99,8 @@ class WatchedCluster:
         """Connect with the cluster's profile on a background thread, without prompting the user."""
         if self.profile is not None:
             self._attempt_count += 1
-            self._failure, self._began_at = None, time.monotonic()
+            self._failure = None
+            self._began_at = time.monotonic()
             self._summary = replace(self._summary, health=ClusterHealth.CONNECTING, trouble="", reason="")
             work = partial(self._connect, self.profile, self._attempt_count)
             threading.Thread(target=work, name=f"open {self.name}", daemon=True).start()
@@ -126,8 +127,12 @@ class WatchedCluster:
 
     def _attach(self, feed: Feed) -> None:
         """Make `feed` this cluster's feed, and subscribe to its states."""
-        self.feed, self._failure, self._began_at = feed, None, time.monotonic()
-        self._first_response_at, self._is_slow, self._wanted = None, False, NO_INTEREST
+        self.feed = feed
+        self._failure = None
+        self._began_at = time.monotonic()
+        self._first_response_at = None
+        self._is_slow = False
+        self._wanted = NO_INTEREST
         feed.witness = partial(self._handle_state, feed)
 
         async def update_history(cluster: LiveCluster) -> None:
@@ -169,7 +174,9 @@ class WatchedCluster:
         feed.pin(())
         feed.look_at_groups(NO_INTEREST)
         self._snoozed = SnoozedProblems(default_snooze_path())
-        self._is_lent, self._is_slow, self._wanted = False, False, NO_INTEREST
+        self._is_lent = False
+        self._is_slow = False
+        self._wanted = NO_INTEREST
         feed.start(lambda state: None)
 
         async def handle_latest_state(cluster: LiveCluster) -> None:
@@ -194,7 +201,8 @@ class WatchedCluster:
         """Stop the feed, waiting up to `limit_s` seconds, and discard any connection attempt in progress."""
         with self._feed_lock:
             self._attempt_count += 1
-            feed, self.feed = self.feed, None
+            feed = self.feed
+            self.feed = None
         if feed is not None:
             feed.stop(limit_s)
 
@@ -204,7 +212,8 @@ class WatchedCluster:
         """Update the summary and history from a new state, adjust the polling rate and report health changes."""
         if feed is not self.feed:
             return
-        now, before = time.time(), self._summary
+        now = time.time()
+        before = self._summary
         problems = self._snoozed.apply_to(
             cluster_state.problems, cluster_state.snapshot.cluster_id or self.name
         )
@@ -219,7 +228,8 @@ class WatchedCluster:
             return
         is_back = before.health in _UNREACHABLE and summary.health not in _UNREACHABLE
         if is_back and self._is_slow and not self._is_lent:
-            self._first_response_at, self._is_slow = None, False
+            self._first_response_at = None
+            self._is_slow = False
             feed.cluster.set_pace(1.0)
         if not self._is_lent and not self._is_slow:
             self._advance_initial_poll(feed, summary)
@@ -239,7 +249,8 @@ class WatchedCluster:
         """Stop the feed after rejected authentication, and save the error for display."""
         with self._feed_lock:
             if feed is self.feed and not self._is_lent:
-                self._failure, self.feed = feed.cluster.poll.last_error(), None
+                self._failure = feed.cluster.poll.last_error()
+                self.feed = None
                 feed.stop(0)
         self._on_update()
 
@@ -259,7 +270,8 @@ class WatchedCluster:
 
     def _advance_initial_poll(self, feed: Feed, summary: ClusterSummary) -> None:
         """Poll at a console's rate and load the first groups until everything has been read once, then slow down."""
-        state, now = summary.picture, time.monotonic()
+        state = summary.picture
+        now = time.monotonic()
         if summary.health is ClusterHealth.CONNECTING:
             return
         self._first_response_at = self._first_response_at or now
@@ -278,7 +290,8 @@ class WatchedCluster:
         """Return the cluster's current summary, merged with the `ktui watch` history. `now` is in seconds since
         the epoch.
         """
-        feed, summary = self.feed, self._summary
+        feed = self.feed
+        summary = self._summary
         if feed is not None:
             summary = _evaluate_health(summary, feed)
             if (
@@ -317,7 +330,8 @@ class WatchedCluster:
         now = time.monotonic()
         is_due = self._watcher_read_at is None or now - self._watcher_read_at >= SAVE_INTERVAL_S / 3
         if self.profile is not None and is_due:
-            self._watcher, self._watcher_read_at = read_health_history(self.profile.name), now
+            self._watcher = read_health_history(self.profile.name)
+            self._watcher_read_at = now
         return self._watcher
 
     @property
@@ -352,8 +366,10 @@ def _set_group_cycle(cluster: LiveCluster, cycle_s: float) -> None:
 
 def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:
     """Return the summary with its health derived from its problems and from whether the feed is still responding."""
-    snapshot, via = summary.picture.snapshot, feed.cluster.target.via
-    error, last_response_at = feed.cluster.poll.last_error(), feed.heard_at()
+    snapshot = summary.picture.snapshot
+    via = feed.cluster.target.via
+    error = feed.cluster.poll.last_error()
+    last_response_at = feed.heard_at()
     if error is not None and via is not None and via.needs_user_input:
         return _mark_open_failed(summary, PromptRequiredError(str(error)))
     if error is not None:

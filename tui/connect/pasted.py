@@ -136,7 +136,8 @@ def _parse_settings(text: str) -> dict[str, str]:
             if item is not None:
                 lists[-1] += _parse_brokers(item["value"])
             continue
-        name, value = setting["name"], setting["value"].strip()
+        name = setting["name"]
+        value = setting["value"].strip()
         settings[name.lower()] = _strip_quotes(value)
         is_list = False
         if re.sub(r"[^a-z]", "", name.lower()).endswith(_BOOTSTRAP_SUFFIXES):

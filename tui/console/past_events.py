@@ -69,13 +69,15 @@ class PastEvents:
 
     def poll(self, state: ClusterState) -> bool:
         """Take the next step, and return whether the past has changed. The load begins a call after the first data."""
-        snapshot, since = state.snapshot, state.timeline.since
+        snapshot = state.snapshot
+        since = state.timeline.since
         if not self.is_enabled or since is None:
             return False
         if self._query is None:
             if snapshot.is_loaded and (snapshot.mode is not Mode.UNKNOWN or snapshot.is_compatible_server):
                 self._query = PastQuery(since, screen=self._feed.screen)
-                self._cluster_id, self._first = snapshot.cluster_id, snapshot
+                self._cluster_id = snapshot.cluster_id
+                self._first = snapshot
         elif self._query.cancelled.is_set():
             return False
         elif self._cluster_id is not None and snapshot.cluster_id not in (None, self._cluster_id):
@@ -95,10 +97,12 @@ class PastEvents:
 
     def _start(self, query: PastQuery, first: ClusterSnapshot, current: ClusterSnapshot) -> None:
         """Start the first load, or the hint if that is due."""
-        past, wants_hint = self.past, self._wants_hint
+        past = self.past
+        wants_hint = self._wants_hint
         if past is not None and not wants_hint:
             return
-        history, periods = self._memory.history, self._memory.periods
+        history = self._memory.history
+        periods = self._memory.periods
         find_recordings = partial(profile_recording_directory, self._name)
 
         async def load(cluster: LiveCluster) -> tuple[Past, JoinedPast]:

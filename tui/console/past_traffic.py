@@ -99,16 +99,15 @@ class PastTrafficSource:
 
     def backfill_if_due(self, state: ClusterState, now_ms: int) -> None:
         """Start or continue the backfill. It waits for the first rates to be on screen, so that it delays nothing."""
-        self._state, snapshot = state, state.snapshot
+        self._state = state
+        snapshot = state.snapshot
         # Servers that only speak Kafka's protocol often keep their logs in object storage, without saying so.
         if not self._backfills or snapshot.is_compatible_server:
             return
         if self._opened_ms is None and state.rates.with_lower_bounds.per_s(CLUSTER) is not None:
-            self._opened_ms, self._cluster_id, self._first_topics = (
-                now_ms,
-                snapshot.cluster_id,
-                snapshot.topics,
-            )
+            self._opened_ms = now_ms
+            self._cluster_id = snapshot.cluster_id
+            self._first_topics = snapshot.topics
             self._read_all(now_ms)
         if self._opened_ms is None:
             return
@@ -116,12 +115,14 @@ class PastTrafficSource:
             self._renew_if_due(now_ms)
             self._read_visible_topics(now_ms)
         else:  # The live samples now fill the sparklines.
-            self._backfills, self._first_topics = False, TopicMap()
+            self._first_topics = TopicMap()
+            self._backfills = False
 
     def set_visible_topics(self, topics: Collection[str], now_ms: int) -> None:
         """Note the topics whose sparklines are visible, from top to bottom."""
         if set(topics) != set(self._visible):
-            self._visible_since_ms, self._wanted = now_ms, ()
+            self._visible_since_ms = now_ms
+            self._wanted = ()
         self._visible = tuple(topics)
         self.backfill_if_due(self._state, now_ms)
 
@@ -190,7 +191,8 @@ class PastTrafficSource:
         """Try to read the whole of a small cluster. The query gives up early if too many partitions are active."""
         from ktui.adapters.rates.past.backfill import backfill_query
 
-        snapshot, live = self._state.snapshot, self._state.rates
+        snapshot = self._state.snapshot
+        live = self._state.rates
         self._is_whole_read_due = False
         if snapshot.topics.partition_count <= MAX_BACKFILLED_PARTITIONS:
             at_ms = self._unused_end_ms(now_ms)
@@ -208,7 +210,8 @@ class PastTrafficSource:
 
     def _renew_if_due(self, now_ms: int) -> None:
         """Renew the budget if it is time, so that what was cut short is read again."""
-        history, renewals = self._history, self._renewals
+        history = self._history
+        renewals = self._renewals
         is_slow = any(
             self._is_slow(broker.id) or broker.silent_since for broker in self._state.snapshot.brokers
         )
@@ -221,7 +224,8 @@ class PastTrafficSource:
             renewals.is_requested = False
             return
         renewals.note_renewal(now_ms)
-        self._read, self._retried = self._read - self._cut_short, frozenset()
+        self._read = self._read - self._cut_short
+        self._retried = frozenset()
         if history is not None:
             history.renew_budget()  # No automatic query is running, so the feed's thread does not use the budget.
 
@@ -273,7 +277,8 @@ class PastTrafficSource:
                 result = await self._run(cluster, topics_query(topics, at_ms), self._state.rates)
                 self._store(result)
                 failed = {topic.name for topic in topics if result.series[topic.name].errors} - self._retried
-                self._read, self._retried = self._read - failed, self._retried | failed
+                self._read = self._read - failed
+                self._retried = self._retried | failed
             return result
 
         self._request = self._feed.submit(run)
@@ -283,7 +288,8 @@ class PastTrafficSource:
         """Return the visible topics to read next. There are none while a broker has a problem."""
         from ktui.adapters.rates.past.topic_backfill import next_topics
 
-        snapshot, live = self._state.snapshot, self._state.rates.with_lower_bounds
+        snapshot = self._state.snapshot
+        live = self._state.rates.with_lower_bounds
         if snapshot.cluster_id != self._cluster_id or self._has_broker_problem():
             return []
         lookups = self._affordable_lookups(0.0 if len(self._wanted) == 1 else _RESERVED_FOR_PAGES)
@@ -327,7 +333,8 @@ class PastTrafficSource:
             self._reasons = self._reasons | reasons
             self._cut_short = self._cut_short.difference(reasons) | cut
             done = set(filter(is_topic, past.series)) - missing
-            self._read, self._missing = self._read | done, (self._missing | missing) - done
+            self._read = self._read | done
+            self._missing = (self._missing | missing) - done
         results = {end_ms: result for end_ms, result in self._results.items() if end_ms != past.end_ms}
         if trusted is not None:
             # `_missing` has its missing topics, because a later query may still read them.

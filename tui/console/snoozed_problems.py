@@ -46,7 +46,8 @@ class SnoozedProblems:
         This also drops snoozes that have expired or whose problem has resolved.
         """
         if cluster != self._cluster:
-            self._cluster, self._entries = cluster, dict(self._read().get(cluster, {}))
+            self._entries = dict(self._read().get(cluster, {}))
+            self._cluster = cluster
         elif self._cache[0] is view and not self._expired_keys():
             return self._cache[1]
         self._drop_ended(view)

@@ -44,7 +44,9 @@ class StateMailbox:
         """Replace the pending state, and wake the UI if more than the time has changed. Call this on the feed's
         thread.
         """
-        last, self._last, pending = self._last, picture, self._newest
+        last = self._last
+        self._last = picture
+        pending = self._newest
         is_idle = is_same_except_quorum(last.snapshot, picture.snapshot) and picture.is_only_later(last)
         is_idle = is_idle and not self._wakes_always
         self._newest = PendingState(picture, is_idle and (pending is None or pending.is_only_later))
@@ -55,7 +57,8 @@ class StateMailbox:
     def take(self) -> PendingState | None:
         """Remove and return the pending state, or None if there is none. Call this on the UI thread."""
         self._is_woken = False
-        arrived, self._newest = self._newest, None
+        arrived = self._newest
+        self._newest = None
         return arrived
 
 

@@ -51,7 +51,8 @@ class DisplayedChanges:
         self._check(rates, rates.topics.slots, is_new=has_jumped)
         shown = rates.with_changes(self._finder.changes)
         # A recorded stop or start may be a brief pause or a single record, so it is listed but not marked.
-        began, stopped = _per_topic(*rates.began, *shown.began), _per_topic(*rates.stopped, *shown.stopped)
+        began = _per_topic(*rates.began, *shown.began)
+        stopped = _per_topic(*rates.stopped, *shown.stopped)
         return replace(shown, began=began, stopped=stopped)
 
     def _check(self, rates: RatesSnapshot, names: Collection[str], *, is_new: bool) -> None:

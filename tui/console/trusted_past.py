@@ -95,7 +95,10 @@ def silence_to_confirm_s(series: TrafficSeries) -> float | None:
 def _periods(key: RateKey, series: TrafficSeries) -> list[Period]:
     """Return the periods between the times that were looked up, except the doubtful ones."""
     harmless = _HARMLESS_IN_TOTALS if _is_total(key) else Doubt.COARSE
-    periods, start_ms, records, doubts = [], series.steps[0].start_ms, 0.0, 0
+    periods = []
+    start_ms = series.steps[0].start_ms
+    records = 0.0
+    doubts = 0
     for step in series.steps:
         records += step.messages or 0.0
         doubts |= int(Doubt.UNREAD if step.messages is None else step.doubts)
@@ -104,7 +107,9 @@ def _periods(key: RateKey, series: TrafficSeries) -> list[Period]:
                 periods.append(
                     Period(start_ms / 1000, step.end_ms / 1000, 1000 * records / (step.end_ms - start_ms))
                 )
-            start_ms, records, doubts = step.end_ms, 0.0, 0
+            start_ms = step.end_ms
+            records = 0.0
+            doubts = 0
     return periods
 
 

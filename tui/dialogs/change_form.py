@@ -59,7 +59,10 @@ class ChangeForm(FormScreen):
         """Set up the form. `here` holds the values that are already known, and `offered` the initial text of
         the inputs.
         """
-        self._operation, self._known, self._now, self._snapshot = operation, here, now, snapshot
+        self._operation = operation
+        self._known = here
+        self._now = now
+        self._snapshot = snapshot
         self._input_fields = form_fields(operation, here)
         self._offered = offered or {}
         hints = operation.hints(snapshot, here)
@@ -96,7 +99,8 @@ def parse_fields(
     offered: Mapping[str, str] = NOTHING_OFFERED,
 ) -> tuple[dict[str, Any], dict[str, str]]:
     """Parse the typed text of the fields, and return the valid values and an error message for each invalid input."""
-    values, errors = {}, {}
+    values = {}
+    errors = {}
     for field in fields:
         try:
             values[field.name] = parse_field(field, typed, now, offered)
@@ -157,7 +161,8 @@ def parse_field(
         option = next(option for option in field.ways if option.label == text)
         if option.is_flag:
             return option.name, True
-        option_name, option = option.name, replace(option, name=_option_input_name(field, option))
+        option_name = option.name
+        option = replace(option, name=_option_input_name(field, option))
         option_text = typed.get(option.name, "").strip()
         if not option_text:
             raise FieldError(option, "is required")
@@ -171,10 +176,8 @@ def parse_field(
             raise FieldError(replace(field, name=field.name + _REPEAT_SUFFIX), "the two entries do not match")
         return parse_field_value(field, text, now)
     # Lines of NAME=VALUE carry data, which can end in a Unicode space.
-    text, initial_text = (
-        text.strip(" \n" if field.split is split_lines else None),
-        offered.get(field.name, ""),
-    )
+    text = text.strip(" \n" if field.split is split_lines else None)
+    initial_text = offered.get(field.name, "")
     # Someone may have changed the value since, so an untouched input must not set it back.
     if field.emptied and initial_text:
         text = "" if text == initial_text else text or field.emptied
@@ -218,7 +221,8 @@ def _choice_specs(
             inputs.setdefault(_option_input_name(field, option), []).append(option)
     for key, sharing in inputs.items():
         when = field.name, frozenset(option.label for option in sharing)
-        text, option_hint = offered.get(key, ""), _field_hint(sharing[0], now)
+        text = offered.get(key, "")
+        option_hint = _field_hint(sharing[0], now)
         yield FieldSpec(key, sharing[0].value_label, value=text, hint=option_hint, when=when, required=True)
 
 
@@ -226,7 +230,8 @@ def _input_specs(
     field: AnyField, offered: Mapping[str, str], hints: Mapping[str, str], now: FieldTimeContext
 ) -> Iterator[FieldSpec]:
     """Yield the form inputs for a field: several for a choice, two for a secret and one otherwise."""
-    text, hint = offered.get(field.name, ""), hints.get(field.name, "")
+    text = offered.get(field.name, "")
+    hint = hints.get(field.name, "")
     if isinstance(field, OneOf):
         yield from _choice_specs(field, offered, hint, now)
         return

@@ -27,7 +27,9 @@ class ConfigDetails(Notice):
     def __init__(self, state: ConsoleState, owner: ConfigOwner, value: ConfigValue) -> None:
         lines = (*_summary_lines(value), (), line(TextRun("Loading…", Tone.MUTED)))
         super().__init__(f"Config of {safe(owner.text)}", safe(value.name), lines, tone=Tone.TITLE)
-        self._state, self._owner, self._value = state, owner, value
+        self._state = state
+        self._owner = owner
+        self._value = value
 
     def on_mount(self) -> None:
         self.run_worker(self._load(), exit_on_error=False)

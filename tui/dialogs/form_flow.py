@@ -38,5 +38,6 @@ async def run_form_flow(
         else:
             if await show_change(app, change, title, action, _RETRY_HINT, make_dialog):
                 return
-        earlier, form = form, make_form()
+        earlier = form
+        form = make_form()
         form.resume(earlier, refusal)

@@ -80,7 +80,8 @@ async def prompt_for_change(
 
     `offered` holds the initial text of the inputs.
     """
-    known, resource = chosen.values, chosen.resource
+    known = chosen.values
+    resource = chosen.resource
     resource_values = {} if resource is None else resource.values
     offered = offered or ({} if resource is None or len(chosen.marked) > 1 else resource.offered)
     here = {
@@ -92,7 +93,8 @@ async def prompt_for_change(
         if field.name not in resource_values and here.get(field.name, True) in (None, (), ""):
             app.refuse(f"No {field.label.lower()} is selected.")
             return
-    topic, newest = here.get("topic"), app.state.newest
+    topic = here.get("topic")
+    newest = app.state.newest
     if topic is not None and newest.knows_topics and newest.topics.get(topic) is None:
         app.refuse(f"Topic {topic} does not exist in this cluster.")
         return

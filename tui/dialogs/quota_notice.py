@@ -27,7 +27,8 @@ class QuotaNotice:
 
     def start(self) -> None:
         """Prepare for a change, which can outlive the dialog."""
-        self._app, self._cancel_wait = self._dialog.app, None
+        self._app = self._dialog.app
+        self._cancel_wait = None
 
     def hear(self, progress: ChangeProgress) -> str:
         """Return the text for the dialog. If the dialog has closed, a notification shows the wait instead."""
@@ -40,7 +41,8 @@ class QuotaNotice:
 
     def cancel(self) -> bool:
         """Cancel the wait, and return whether there was one."""
-        cancel_wait, self._cancel_wait = self._cancel_wait, None
+        cancel_wait = self._cancel_wait
+        self._cancel_wait = None
         if cancel_wait is not None:
             cancel_wait()
         return cancel_wait is not None

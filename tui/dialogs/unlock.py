@@ -43,7 +43,8 @@ class UnlockDialog(ConfirmName):
 
 async def toggle_lock(app: DialogHost) -> None:
     """Lock changes immediately, or unlock them after the user types the cluster name. Run this in a worker."""
-    settings, key = app.state.settings, app.state.key("lock")
+    settings = app.state.settings
+    key = app.state.key("lock")
     dialog = UnlockDialog(settings.lock, *settings.cluster_label, key=key)
     if not settings.lock.is_locked:
         settings.lock.lock()

@@ -36,7 +36,8 @@ def json_lines(records: Sequence[Record], decoder: Decoder | None = None) -> Ite
     The output is pure ASCII, so record contents can neither control a terminal nor split the line.
     """
     for batch in decode_batches(records, decoder):
-        rows, headers = batch.records, shown_headers(batch.records, decoder)
+        rows = batch.records
+        headers = shown_headers(batch.records, decoder)
         columns = [
             map_distinct(_start_of_line, rows.origins),
             list(map(repr, rows.raws.offsets)),
@@ -121,7 +122,8 @@ def _decoded_cells(batch: DecodedBatch, decoder: Decoder) -> str | list[str]:
 
 def _decoded_fields(part: RecordPart, group: ReadingGroup, *, is_stated: bool) -> Sequence[str]:
     """Return the fields of `decoded` for each key or value, with a comma before each field."""
-    reading, uses_schema = group.reading, group.is_decoded and not is_stated
+    reading = group.reading
+    uses_schema = group.is_decoded and not is_stated
     if reading is None or _is_hidden(group) or not (uses_schema or group.has_format):
         return [""] * len(group.data)
     if uses_schema and reading.form is not TextForm.WINDOWED:

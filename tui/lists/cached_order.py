@@ -54,18 +54,17 @@ class CachedOrder(Generic[Index]):
         `wish` identifies the sort criteria. `data` identifies any other input to the order, such as a revision
         of topic sizes.
         """
-        index, now = self._index, self._monotonic()
+        index = self._index
+        now = self._monotonic()
         if index is not None and wish == self._criteria:
             unchanged = topics.chunks == self._topics.chunks and data == self._data
             is_fresh = now - self._sorted_at < RESORT_S
             if unchanged or (is_fresh and (yield from have_same_names(self._topics, topics))):
                 return index.over(topics)
         index = yield from sort()
-        self._index, self._criteria, self._topics, self._data, self._sorted_at = (
-            index,
-            wish,
-            topics,
-            data,
-            now,
-        )
+        self._index = index
+        self._criteria = wish
+        self._topics = topics
+        self._data = data
+        self._sorted_at = now
         return index

@@ -73,7 +73,8 @@ def _with_state(matcher: Matcher, states: Sequence[str]) -> list[str]:
 
 def _with_object(matcher: Matcher, kind: Kind) -> Iterator[str]:
     """Yield the filter with a qualifier before each word that names another type of object than the rows."""
-    own, terms = Kind.TOPIC if kind is Kind.PARTITION else kind, _plain_words(matcher)
+    own = Kind.TOPIC if kind is Kind.PARTITION else kind
+    terms = _plain_words(matcher)
     for term in terms:
         named = [each for each in (Kind.TOPIC, Kind.GROUP) if _exists(replace(term, qualifier=each), matcher)]
         if own in named and (len(terms) > 1 or (own is Kind.TOPIC and matcher.query.is_compound)):
@@ -89,7 +90,8 @@ def _partition_names(matcher: Matcher) -> list[str]:
     """Return the full names of the first partitions that a filter such as `order 3` can mean."""
     if (found := _PARTITION.fullmatch(text := matcher.query.name_filter.text.strip())) is None:
         return []
-    part, index = found[1].lower(), int(found[2])
+    part = found[1].lower()
+    index = int(found[2])
     topics = (topic for topic in matcher.relations.topics if part in topic.name.lower())
     names = (f"{topic.name}-{index}" for topic in topics if index < topic.partition_count)
     first = list(islice(names, _MAX_SUGGESTED_PARTITIONS))
@@ -102,7 +104,8 @@ def _replaced(matcher: Matcher, words: str, term: str) -> str:
 
 
 def _exists(term: Term, matcher: Matcher) -> bool:
-    state, kind = matcher.relations.state, Kind(term.qualifier)
+    state = matcher.relations.state
+    kind = Kind(term.qualifier)
     names = {
         Kind.TOPIC: (topic.name for topic in state.snapshot.topics),
         Kind.GROUP: (group.name for group in state.groups.listed),

@@ -84,7 +84,8 @@ class ImpactScanner:
 
     def find(self, topics: TopicMap) -> Steps[PartitionImpact]:
         """Scan the topics incrementally and return the affected topics for each impact level."""
-        cached, self._cache = self._cache, {}
+        cached = self._cache
+        self._cache = {}
         found: dict[ImpactLevel, list[AffectedTopic]] = {}
         under_replicated = 0
         for chunk in topics.chunks:

@@ -38,7 +38,8 @@ class Matcher:
     @property
     def cache_key(self) -> Hashable:
         """Return what the result for an unchanged topic depends on."""
-        query, relations = self.query, self.relations
+        query = self.query
+        relations = self.relations
         read = relations.readers.items() if query.uses(Kind.GROUP) else ()
         return (
             query.terms,
@@ -192,7 +193,8 @@ class EffectMatcher(Matcher):
 
     def passing(self, subject: Subject, effect: Subject) -> Subject | None:
         """Return the effect, narrowed to the partition that the filter names, or None if it does not pass."""
-        ref, terms = effect.object, self.query.terms
+        ref = effect.object
+        terms = self.query.terms
         if ref is not None and ref.kind is Kind.GROUP and terms and all(term.is_negated for term in terms):
             return None  # Otherwise, a topic's consumers would keep a row whose only topic is excluded.
         others = tuple(each for each in subject.chain if ref is None or each.kind not in (ref.kind, *_TOPICS))

@@ -136,7 +136,8 @@ class NameFilter:
             return lambda name: True
         inverse = self.is_inverse
         if self.is_regex:
-            fits, is_wanted = self._regex.fits, not inverse
+            fits = self._regex.fits
+            is_wanted = not inverse
             return lambda name: fits(name) is is_wanted
         if "*" in self._pattern:
             first, *rest = map(re.escape, _WILDCARD.split(self._pattern))

@@ -66,7 +66,9 @@ class Query:
             self.make_literal()
 
     def make_literal(self) -> None:
-        self.terms, self.is_literal, self.is_compound = (self._literal,), True, False
+        self.terms = (self._literal,)
+        self.is_literal = True
+        self.is_compound = False
 
     def uses(self, *qualifiers: str) -> bool:
         return any(term.qualifier in qualifiers for term in self.terms)

@@ -90,7 +90,8 @@ class IncrementalRebuilder(Generic[T]):
 
     def _finish(self) -> None:
         """End the current rebuild and display its result."""
-        run, self._run = self._run, None
+        run = self._run
+        self._run = None
         if run is not None:
             self._show(cast(T, run.result))
 

@@ -26,7 +26,8 @@ def format_time_delta(before_ms: int, at_ms: int) -> str:
     """
     if before_ms < 0 or at_ms < 0:
         return ""
-    sign, span = "+" if at_ms >= before_ms else "-", abs(at_ms - before_ms)
+    sign = "+" if at_ms >= before_ms else "-"
+    span = abs(at_ms - before_ms)
     if span < 1_000:
         return f"{sign}{span}ms"
     return f"{sign}{span // 100 / 10}s" if span < 60_000 else f"{sign}{age(span / 1000)}"[:SINCE_WIDTH]
@@ -35,10 +36,8 @@ def format_time_delta(before_ms: int, at_ms: int) -> str:
 def describe_search_scope(view: TailSnapshot) -> str:
     """Describe how many partitions and topics a search reads, such as `12 of 144 partitions in 12 topics`."""
     topics = view.topics or (view,)
-    read, total = (
-        sum(len(topic.account.partitions_read) for topic in topics),
-        sum(len(topic.places) for topic in topics),
-    )
+    read = sum(len(topic.account.partitions_read) for topic in topics)
+    total = sum(len(topic.places) for topic in topics)
     partitions = counted(total, "partition") if read == total else f"{read:,} of {total:,} partitions"
     return f"{partitions} in {counted(len(topics), 'topic')}" if view.topics else partitions
 
@@ -58,7 +57,8 @@ def describe_search_progress(view: TailSnapshot) -> str | None:
     """Describe a search's progress, such as `41% read, 12s left`, or return None if it is not reading existing
     records.
     """
-    part, left = view.progress.part, view.progress.seconds_left
+    part = view.progress.part
+    left = view.progress.seconds_left
     if view.state is not TailState.READING or part is None or part >= _NEARLY_ALL:
         return None
     # Before the first fetch, the estimate is only the least time that the rate limit allows, often next to none.
@@ -87,7 +87,8 @@ def describe_backlog(view: TailSnapshot, raise_limit: str) -> str | None:
 
     `raise_limit` is the sentence that says how to raise the rate limit.
     """
-    counts, left = view.counts, view.progress.seconds_left
+    counts = view.counts
+    left = view.progress.seconds_left
     is_running = view.spec.follows and view.stopped is None
     if not (is_running and counts.behind) or (left is not None and left < _BEHIND_S):
         return None

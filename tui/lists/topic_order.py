@@ -58,7 +58,8 @@ def sort_topics(
     topics: TopicMap, key: SortKey, *, is_reversed: bool, limit: int | None = LIMIT
 ) -> Steps[OrderedTopics]:
     """Incrementally sort the topics by a key, keeping only the first `limit`. Unknown values always come last."""
-    sign, known = -1 if is_reversed else 1, 0
+    sign = -1 if is_reversed else 1
+    known = 0
 
     def batches() -> Iterator[list[tuple[int, str]]]:
         """Yield one batch of (rank, topic name) entries per chunk, and count the known ranks."""

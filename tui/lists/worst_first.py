@@ -55,20 +55,23 @@ class WorstFirst:
         self, index: AllPartitions | SelectedPartitions, stalls: Stalls | None
     ) -> Steps[TieredPartitions]:
         parts: Sequence[_Part] = index.topics.chunks if isinstance(index, AllPartitions) else index.parts
-        known, found = self._cache if stalls == self._stalls else {}, {}
+        known = self._cache if stalls == self._stalls else {}
+        found = {}
         tiers = defaultdict(list)
         for part in parts:
             found[part] = known.get(part) or _split(part, stalls)
             for tier, selection in found[part].items():
                 tiers[tier].append(selection)
             yield
-        self._cache, self._stalls = found, stalls
+        self._cache = found
+        self._stalls = stalls
         ordered = [SelectedPartitions(tuple(tiers[tier])) for tier in sorted(tiers)]
         return TieredPartitions(ordered, [part.names for part in parts])
 
 
 def _split(part: _Part, stalls: Stalls | None) -> dict[_Tier, ChunkSelection]:
-    topics, indexes = defaultdict(list), defaultdict(list)
+    topics = defaultdict(list)
+    indexes = defaultdict(list)
     for position, topic in enumerate(part.topics):
         listed = part.indexes[position] if isinstance(part, ChunkSelection) else range(topic.partition_count)
         for rank, numbers in _by_rank(topic, listed, stalls):
@@ -83,7 +86,8 @@ def _by_rank(
 ) -> Iterable[tuple[int, Sequence[int]]]:
     if not (topic.health.troubled or stalls):
         return [(HEALTHY_RANK, listed)]
-    ranks, found = severity_ranks(topic), defaultdict(list)
+    ranks = severity_ranks(topic)
+    found = defaultdict(list)
     for index in stalled_partitions(topic, stalls):
         ranks[index] = CLASSES_WORST_FIRST.index(PartitionClass.UNDER_MIN_ISR)
     for index in listed:

@@ -53,7 +53,8 @@ def _topic_title(singular: str, plural: str) -> Callable[[Problem], str]:
 
     def title(problem: Problem) -> str:
         """Return the title with the topic's name, or with a count of the remaining topics."""
-        topic, count = problem.about.topic, problem.effect.count
+        topic = problem.about.topic
+        count = problem.effect.count
         if topic is None:
             if count == 1:
                 return f"1 more topic {singular}"
@@ -399,7 +400,8 @@ def _controllers_for_majority(problem: Problem) -> str:
 
     The result is `controller 101 or 102` if one is enough, and `controllers 101 and 102` if all are needed.
     """
-    missing, needed = list(map(str, problem.about.controllers)), -(problem.effect.may_fail or 0)
+    missing = list(map(str, problem.about.controllers))
+    needed = -(problem.effect.may_fail or 0)
     if not missing:
         return "the controllers"
     if not 0 < needed < len(missing):

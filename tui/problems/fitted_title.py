@@ -21,7 +21,8 @@ def fit_problem_title(problem: Problem, width: int, among: tuple[str, ...] = ())
 
     The name stays distinct from the names in `among`.
     """
-    title, about = problem_title(problem), problem.about
+    title = problem_title(problem)
+    about = problem.about
     excess = text_width(title) - width
     if excess > 0 and about.peers:
         return f"broker {about.broker} is not replicating"

@@ -138,7 +138,8 @@ def next_step_line(
         or problem.start_first is not None
     ):
         return base
-    non_preferred, elect = snapshot.topics.health.not_preferred_leader, key("elect")
+    non_preferred = snapshot.topics.health.not_preferred_leader
+    elect = key("elect")
     election_hint: Line = (
         TextRun(", then press "),
         TextRun(elect or "", Tone.KEY),
@@ -213,7 +214,8 @@ def impact_lines(
 
 def _unclean_explanation(problem: Problem) -> str:
     """Explain the possible data loss from a confirmed or suspected unclean leader election."""
-    partitions, count = problem.about.partitions, problem.effect.may_have_lost
+    partitions = problem.about.partitions
+    count = problem.effect.may_have_lost
     named = f"{', '.join(map(str, partitions))}{', …' if count > len(partitions) else ''}"
     where = f" of {plural(count, 'partition')} {named}" if partitions else ""
     if problem.severity is Severity.RED:

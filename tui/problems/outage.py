@@ -74,7 +74,8 @@ def summarize_outage(
 
     If `problems` has other nodes that are down, the next step is the whole recovery list.
     """
-    summary, steps = _summarize(snapshot, times), recovery_steps(problems)
+    summary = _summarize(snapshot, times)
+    steps = recovery_steps(problems)
     if summary is None or not steps or (len(steps) == 1 and steps[0][0].about.broker is None):
         return summary
     text = describe_recovery(steps)
@@ -106,11 +107,9 @@ def _controller_outage(
     leaders = (
         "the current leaders" if problem.since is None else f"the leaders as of {times.clock(problem.since)}"
     )
-    health, total, advice = (
-        snapshot.topics.health,
-        snapshot.topics.partition_count,
-        _recovery_advice(problem, snapshot),
-    )
+    health = snapshot.topics.health
+    total = snapshot.topics.partition_count
+    advice = _recovery_advice(problem, snapshot)
     counts = {
         "offline": health.offline,
         "under min ISR": health.under_min_isr,
@@ -137,7 +136,8 @@ def _controller_outage(
 
 def _with_unjudged(working: str, unjudged: Unjudged) -> tuple[str, ...]:
     """Return the wordings of the Working line if some partitions work only if the unreachable brokers do."""
-    brokers, count = name_brokers(unjudged.brokers), counted(unjudged.partitions, "partition")
+    brokers = name_brokers(unjudged.brokers)
+    count = counted(unjudged.partitions, "partition")
     return (
         f"{working}; {count} unjudged (writes may be stalled): ktui cannot reach {brokers}",
         f"{working}; {count} unjudged: cannot reach {brokers}",
@@ -158,7 +158,8 @@ def _discovery_outage(step: str) -> OutageSummary:
 def _no_controller_headline(snapshot: ClusterSnapshot, problem: Problem) -> str:
     """Explain why there is no active controller, based on how many controllers are responding."""
     queried = snapshot.controllers
-    responding, needed = sum(1 for controller in queried if controller.answers), quorum_majority(len(queried))
+    responding = sum(1 for controller in queried if controller.answers)
+    needed = quorum_majority(len(queried))
     if not queried:
         return "No active controller."
     if not responding and len(queried) == 1:
@@ -280,10 +281,8 @@ def _describe_control_plane(snapshot: ClusterSnapshot) -> str:
     if (quorum := snapshot.quorum) is not None:
         voters = len(quorum.voters)
         return f"the controllers: {voters - len(lagging_voters(snapshot))} of {voters} up, led by {quorum.leader_id}"
-    responding, total = (
-        sum(1 for controller in snapshot.controllers if controller.answers),
-        len(snapshot.controllers),
-    )
+    responding = sum(1 for controller in snapshot.controllers if controller.answers)
+    total = len(snapshot.controllers)
     if not responding:
         return "nothing that ktui can reach"
     is_leaderless = any(

@@ -28,7 +28,8 @@ def stopped_groups_notice(view: ProblemsSnapshot, width: int | None = None) -> s
     if not notes:
         return None
     latest = min(notes, key=lambda each: (each.effect.behind_s, each.key))
-    name, time_lag = safe(latest.about.group or ""), age(latest.effect.behind_s or 0.0)
+    name = safe(latest.about.group or "")
+    time_lag = age(latest.effect.behind_s or 0.0)
     # A group with an overdue commit may be running, and working through a backlog one partition at a time.
     overdue = "has an overdue commit" if len(notes) == 1 else "have overdue commits"
     state = "may have stopped" if latest.about.place is None else overdue

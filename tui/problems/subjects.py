@@ -62,12 +62,14 @@ def _blocked_groups(topic: Topic, effect: Subject, relations: Relations) -> Iter
     """Return the groups that read the topic, or that commit to the affected partitions."""
     if topic.name != OFFSETS_TOPIC:
         return relations.readers.get(topic.name, ())
-    blocked, names = set(effect.chain[0].indexes), relations.state.groups.by_name
+    blocked = set(effect.chain[0].indexes)
+    names = relations.state.groups.by_name
     return (name for name in names if coordinator_partition(name, topic.partition_count) in blocked)
 
 
 def _candidate_topics(problem: Problem, relations: Relations) -> Iterator[Topic]:
-    about, topics = problem.about, relations.topics
+    about = problem.about
+    topics = relations.topics
     if about.topic is not None:
         return filter(None, [topics.get(about.topic)])
     if about.group is not None:

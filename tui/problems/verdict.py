@@ -55,8 +55,10 @@ def health_verdict(
         return HealthIndicator(f"STALE {age(silence_s)}", Tone.BAD)
     if worst is not None:
         more = len(problems.counted_problems) - 1
-        worst, others = _with_cluster_counts(worst, snapshot), f" (+{number(more)} more)" if more else ""
-        tone, sign = SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity]
+        worst = _with_cluster_counts(worst, snapshot)
+        others = f" (+{number(more)} more)" if more else ""
+        tone = SEVERITY_TONE[worst.severity]
+        sign = SEVERITY_SIGN[worst.severity]
         if worst.kind in _LAGGING and snapshot.discovered_outage is not None:
             # Without `-z`, the outage is not among the problems, but it matters more than a group's lag.
             return HealthIndicator(f"ZooKeeper seems down (+{number(more + 1)} more)", tone, sign)
@@ -89,8 +91,10 @@ def _is_blocking_broker(problem: Problem) -> bool:
 
 def _cause_and_impact(problem: Problem, others: str, topics: TopicMap, width: int) -> str:
     """Return as much as fits of a headline such as `broker 2 is down: audit is offline`. The impact stays longest."""
-    effect, cause = problem.effect, fit_problem_title(problem, 0)
-    short, blocked = cause.replace(" is ", " "), effect.offline + effect.refuse_writes
+    effect = problem.effect
+    cause = fit_problem_title(problem, 0)
+    short = cause.replace(" is ", " ")
+    blocked = effect.offline + effect.refuse_writes
     state = "blocked" if effect.refuse_writes else "offline"
     if not effect.offline and effect.config_age_s is not None:
         state = "probably blocked"
@@ -117,7 +121,8 @@ def _brief_headline(
     problem: Problem, others: str, topics: TopicMap, times: TimeFormatter, now: float, width: int
 ) -> str:
     """Return a headline with the fact first, such as `offline: …ledger.v1`, and as much else as fits `width`."""
-    about, effect = problem.about, problem.effect
+    about = problem.about
+    effect = problem.effect
     anonymous = replace(
         problem,
         about=replace(
@@ -149,7 +154,8 @@ def _brief_headline(
 
 def _with_cluster_counts(problem: Problem, snapshot: ClusterSnapshot) -> Problem:
     """Return a broker's problem with the whole cluster's count of blocked partitions, for the header."""
-    effect, health = problem.effect, snapshot.topics.health
+    effect = problem.effect
+    health = snapshot.topics.health
     if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
         return problem
     if effect.offline >= health.offline and effect.refuse_writes >= health.under_min_isr:

@@ -42,7 +42,8 @@ def with_guarded_profiles(
     own = profiles.get(target.name or "")
     is_chosen = own is not None and is_at_own_address(target, own)
     endpoints = set[_Endpoint]() if is_chosen else _endpoints(target)
-    workers, registries = _workers(target), _services(target, [registry])
+    workers = _workers(target)
+    registries = _services(target, [registry])
     if own is not None:
         workers -= _workers(own)
         registries -= _services(own, [own.schema_registry])

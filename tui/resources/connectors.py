@@ -43,11 +43,9 @@ def related_location(view: SelectionSource) -> Location | None:
 
     Return None if there is no related resource.
     """
-    chosen, topic, connectors = (
-        view.current_selection(),
-        view.current_topic(),
-        view.cluster_state.connectors.by_name,
-    )
+    chosen = view.current_selection()
+    topic = view.current_topic()
+    connectors = view.cluster_state.connectors.by_name
     if (connector := chosen.resource_as(SelectedConnector)) is not None:
         identity = connector.name, connector.connect
         found = next(

@@ -13,10 +13,8 @@ if TYPE_CHECKING:
 
 def backup_summary(result: BackupResult) -> str:
     """Return a sentence that says what was written, and where."""
-    records, groups = (
-        counted(sum(result.trailer.records), "record"),
-        counted(len(result.header.groups), "group"),
-    )
+    records = counted(sum(result.trailer.records), "record")
+    groups = counted(len(result.header.groups), "group")
     verb = "Backed up" if result.is_complete else "Incomplete backup of"
     size = size_with_unit(result.file_bytes)
     return f"{verb} {result.header.topic}: {records} and {groups} in {result.path} ({size})."

@@ -111,7 +111,8 @@ def subject_title(subject: ChartSubject) -> str:
         return "cluster"
     if isinstance(subject, int):
         return f"broker {subject}"
-    keys, names = parse_chart_subject(subject), subject_topics(subject)
+    keys = parse_chart_subject(subject)
+    names = subject_topics(subject)
     if len(keys) <= MAX_TITLE_NAMES:
         return " ".join(map(_full_series_name, keys))
     if len(names) == 1:
@@ -184,7 +185,8 @@ def breakdown_keys(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSna
 
     Partitions have only five minutes of history, so longer spans have no partition series.
     """
-    subject, span = query.subject, query.span
+    subject = query.subject
+    span = query.span
     if query.breakdown is not None:
         return query.breakdown if subject is None or span is SPANS[0] else ()
     if subject is None:

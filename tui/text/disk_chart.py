@@ -75,7 +75,8 @@ def concentration_lines(concentration: Concentration | None) -> tuple[Line, ...]
     """Describe the most concentrated topic before and after a plan."""
     if concentration is None:
         return ()
-    before, after = concentration.before, concentration.after
+    before = concentration.before
+    after = concentration.after
     stages = {"unchanged": before} if before == after else {"before": before, "after ": after}
     rows = (
         line(

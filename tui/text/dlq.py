@@ -18,7 +18,8 @@ def exception_name(cause: FailureCause) -> str:
 
 def cause_parts(cause: FailureCause) -> tuple[str, str]:
     """Return the exception's short name and its message. A root cause comes first, followed by its wrapper."""
-    name, message = exception_name(cause), safe(cause.message or "")
+    name = exception_name(cause)
+    message = safe(cause.message or "")
     if cause.root_exception is None:
         return name, message
     outer = ": ".join(filter(None, (name, message)))

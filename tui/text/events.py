@@ -111,7 +111,8 @@ def entry_subject(entry: TimelineEntry) -> str:
 
 def describe_entry(entry: TimelineEntry) -> str:
     """Describe the event in a timeline entry, without naming its subject."""
-    kind, detail = entry.kind, safe(entry.detail or "")
+    kind = entry.kind
+    detail = safe(entry.detail or "")
     if kind in _BROKER_VERBS:
         return _append_detail(_entry_verb(entry), detail)
     if kind in LEADER_KINDS:
@@ -135,7 +136,8 @@ def describe_entry(entry: TimelineEntry) -> str:
 
 def _describe_reassignment(entry: TimelineEntry) -> str:
     """Describe the start or end of a reassignment. Polling may detect one before its target replicas are known."""
-    is_start, is_same = entry.kind is EventKind.REASSIGNMENT_STARTED, entry.before == entry.after
+    is_start = entry.kind is EventKind.REASSIGNMENT_STARTED
+    is_same = entry.before == entry.after
     if is_same:
         return (
             "reassignment started"
@@ -276,7 +278,8 @@ def _reassignment_title(group: EventGroup, head: TimelineEntry) -> str:
 
 def _removed_replicas(entry: TimelineEntry) -> frozenset[int]:
     """Return the brokers that a reassignment removes from the partition."""
-    before, after = entry.before, entry.after
+    before = entry.before
+    after = entry.after
     if not isinstance(before, tuple) or not isinstance(after, tuple):
         return frozenset()
     return frozenset(before) - frozenset(after)

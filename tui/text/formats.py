@@ -53,11 +53,13 @@ def rate(value: float | None) -> str:
         return "<0.1"
     if value < 9.95:
         return f"{value:.1f}"
-    scaled, unit = value, ""
+    scaled = value
+    unit = ""
     for larger in "kMGT":
         if scaled < 999.5:
             break
-        scaled, unit = scaled / 1000, larger
+        scaled = scaled / 1000
+        unit = larger
     return f"{scaled:.1f}{unit}" if unit and scaled < 99.95 else f"{scaled:.0f}{unit}"
 
 

@@ -82,7 +82,8 @@ def header_segments(
     if snapshot.controller is not None and not snapshot.is_unanswered:
         parts.append(_controller_segment(snapshot.controller.id, is_kept=details_outage and not keeps_name))
     if snapshot.knows_topics:
-        topics, partitions = len(snapshot.topics), snapshot.topics.partition_count
+        topics = len(snapshot.topics)
+        partitions = snapshot.topics.partition_count
         parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=6, grow_right=True))
         parts.append(StatusSegment(_muted_line(counted(partitions, "partition")), rank=7, grow_right=True))
     if around.rates is not EMPTY_RATES and not snapshot.sees_no_topic:
@@ -112,7 +113,8 @@ def _count_segment(count: Line, *, is_kept: bool, yields_to_name: bool) -> Statu
 
 def _identity_segments(context: HeaderContext, *, keeps_name: bool) -> list[StatusSegment]:
     """Return the badges with the cluster's name and environment."""
-    name, environment = safe(context.name), safe(context.environment or "")
+    name = safe(context.name)
+    environment = safe(context.environment or "")
 
     def short_name(width: int) -> Line:
         padding = text_width(_badge("", context).text)

@@ -87,7 +87,8 @@ def verdict_text(latency: BrokerLatency) -> str:
 
 def explain_cause(cause: Cause, latency: BrokerLatency) -> str:
     """Describe a cause with its evidence, and say what to check."""
-    activity, response = latency.activity or Activity(), latency.response
+    activity = latency.activity or Activity()
+    response = latency.response
     match cause:
         case Cause.STALLS:
             assert response is not None

@@ -36,7 +36,8 @@ def dual_write_status(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]
     The two offsets are read at different times, so their difference counts as lag only once ZooKeeper's copy is
     old. The controllers update it with every metadata log batch, which is twice per second on an idle cluster.
     """
-    migration, quorum = snapshot.migration, snapshot.quorum
+    migration = snapshot.migration
+    quorum = snapshot.quorum
     if migration is None or migration.copied_offset is None:
         return "nothing has been copied to ZooKeeper yet", Tone.WARN
     parts = [f"ZooKeeper is at offset {number(migration.copied_offset)}"]

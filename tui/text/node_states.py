@@ -48,7 +48,8 @@ def node_symbol(health: NodeHealth) -> TextRun:
 
 def node_label(health: NodeHealth, now: float | None = None) -> TextRun:
     """Return the styled name of a node's state. With `now`, an outage also has its duration."""
-    exported, tone = health.condition.replace("-", " "), node_symbol(health).tone
+    exported = health.condition.replace("-", " ")
+    tone = node_symbol(health).tone
     label = (
         BROKER_STATE_LABELS[BrokerState.MISSING] if health.condition is NodeCondition.MISSING else exported
     )

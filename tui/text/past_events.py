@@ -94,7 +94,8 @@ def _rank(group: EventGroup) -> int:
 
 def _title_with_time(group: EventGroup, format_time: FormatTime) -> str:
     """Add the time of a group's start. A restart can come long after the outage that it ends began."""
-    title, time = _short_title(group), format_time(group.started_at)
+    title = _short_title(group)
+    time = format_time(group.started_at)
     if group.head is not None and group.head.kind in BROKER_DOWN_KINDS and title.endswith("restarted"):
         return f"{title} (outage began {time})"
     return f"{title} at {time}"

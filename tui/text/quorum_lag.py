@@ -38,7 +38,8 @@ def majority_status(quorum: Quorum, *, unconfirmed: frozenset[int] = frozenset()
     """Return styled text that says whether a majority of voters has caught up, such as `3/3 voters caught up`."""
     states = [is_caught_up(voter) for voter in quorum.voters]
     doubtful = sum(1 for voter in quorum.voters if voter.id in unconfirmed and is_caught_up(voter))
-    caught_up, unknown = states.count(True) - doubtful, states.count(None) + doubtful
+    caught_up = states.count(True) - doubtful
+    unknown = states.count(None) + doubtful
     voters = len(quorum.voters)
     if 2 * caught_up > voters:
         tone = Tone.NORMAL if caught_up == voters else Tone.WARN

@@ -57,5 +57,6 @@ def _current_status_notes(rates: RatesSnapshot) -> Iterator[str]:
     if warning := history_limit_warning(rates):
         yield f"{warning[0].upper()}{warning[1:]}."
     if rates.own is not None:
-        requests, traffic = rate(rates.own.requests_per_s), format_throughput(rates.own.bytes_per_s)
+        requests = rate(rates.own.requests_per_s)
+        traffic = format_throughput(rates.own.bytes_per_s)
         yield f"ktui's own traffic before this page opened: {requests} requests/s, {traffic} in and out."

@@ -81,7 +81,8 @@ def _format_cause(faults: Sequence[ReadFailure], now: float, max_names: int) -> 
     if first.kind is FailureKind.WITHHELD:  # This is normal in Docker, so it is not a warning.
         return (TextRun(f"Topic configs not read: {safe(_WITHHELD.sub('', first.reason))}"),)
     if is_zookeeper_outage(first) and _STALE_ZOOKEEPER.search(first.reason):
-        subject, reason = "ZooKeeper data is stale", zookeeper_error(first.reason)
+        subject = "ZooKeeper data is stale"
+        reason = zookeeper_error(first.reason)
     else:
         data = list(dict.fromkeys(fault.what for fault in faults))
         nodes = list(dict.fromkeys(fault.where for fault in faults if fault.where not in ("", "cluster")))

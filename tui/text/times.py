@@ -44,7 +44,8 @@ class TimeFormatter:
         """Format a timestamp in at most eight cells: `13:58:29` today, `Nov 12` this year, or else `2024-11`."""
         if at > MAX_TIMESTAMP_S:
             return "?"
-        when, today = self.to_datetime(at), self.to_datetime(now)
+        when = self.to_datetime(at)
+        today = self.to_datetime(now)
         if when.date() == today.date():
             return f"{when:%H:%M:%S}"
         return f"{when:%b %d}" if when.year == today.year else f"{when:%Y-%m}"
@@ -59,7 +60,8 @@ class TimeFormatter:
         """
         if at > MAX_TIMESTAMP_S:
             return "?"
-        when, today = self.to_datetime(at), self.to_datetime(now)
+        when = self.to_datetime(at)
+        today = self.to_datetime(now)
         if when.date() == today.date():
             return f"{when:%H:%M:%S}.{when.microsecond // 1000:03}"
         return f"{when:%b %d %H:%M}" if when.year == today.year else f"{when:%Y-%m-%d}"

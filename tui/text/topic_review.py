@@ -75,7 +75,9 @@ class Explanation(NamedTuple):
 
 def explain(finding: Finding, review: TopicReview) -> Explanation:
     """Return the summary, the evidence and the fix of a finding."""
-    evidence, config, now_ms = finding.evidence, finding.config, review.reviewed_at_ms
+    evidence = finding.evidence
+    config = finding.config
+    now_ms = review.reviewed_at_ms
     if isinstance(evidence, Unchecked):
         fix = "Resolve the cause, and review the topic again."
         return Explanation(evidence.reason, f"Not checked: {evidence.reason.rstrip('.')}.", fix)
@@ -232,7 +234,8 @@ def _future(finding: Finding, future: FutureRecords, config: LogConfig, now_ms: 
 
 def _expired(finding: Finding, expired: ExpiredRecords, config: LogConfig, now_ms: int) -> Explanation:
     """Explain records that are older than the retention time."""
-    oldest, retention = _since(expired.oldest_ms, now_ms), duration_ms(config.retention_ms)
+    oldest = _since(expired.oldest_ms, now_ms)
+    retention = duration_ms(config.retention_ms)
     summary = f"keeps records for {oldest}, not {retention}"
     evidence = (
         f"The first record of partition {finding.partition} is {oldest} old, with retention.ms at {retention} "
@@ -260,7 +263,8 @@ def _expired(finding: Finding, expired: ExpiredRecords, config: LogConfig, now_m
 
 def _size_limit(finding: Finding, limit: SizeLimit, config: LogConfig) -> Explanation:
     """Explain why `retention.bytes` allows more than it seems to."""
-    allowed, worst_case = size_with_unit(config.retention_bytes), size_with_unit(limit.worst_case_bytes)
+    allowed = size_with_unit(config.retention_bytes)
+    worst_case = size_with_unit(limit.worst_case_bytes)
     rule = (
         f"retention.bytes ({allowed}) applies to each partition, and only whole segments "
         f"({size_with_unit(config.segment_bytes)}) are deleted. All replicas can reach {worst_case}."
@@ -299,7 +303,8 @@ def _kept_forever(growth: Growth) -> Explanation:
 
 def _blocked(finding: Finding, transaction: PartitionTransaction, now_ms: int) -> Explanation:
     """Explain a transaction that blocks compaction. Only a hanging one gets an abort command."""
-    started_at, is_hanging = transaction.started_at, transaction.status is TransactionStatus.HANGING
+    started_at = transaction.started_at
+    is_hanging = transaction.status is TransactionStatus.HANGING
     name = "" if transaction.transactional_id is None else f" of {transaction.transactional_id}"
     duration = "" if started_at is None else f" for {age(now_ms / 1000 - started_at)}"
     affected = len(finding.footprint.by_partition)
@@ -333,7 +338,8 @@ def _stalled_cleaner(finding: Finding, uneven: UnevenReplicas) -> Explanation:
 
 def _large_partition(finding: Finding, large: LargePartition, config: LogConfig) -> Explanation:
     """Explain a compacted partition that is too small to have been compacted, or far too large."""
-    size, segment = size_with_unit(large.replica_bytes), size_with_unit(config.segment_bytes)
+    size = size_with_unit(large.replica_bytes)
+    segment = size_with_unit(config.segment_bytes)
     if finding.kind is FindingKind.COMPACTION_NOT_DUE:
         return Explanation(
             "no segment is full yet",
@@ -358,10 +364,12 @@ def _skewed(finding: Finding, skew: Skew) -> Explanation:
         f"Partition {skew.busiest} of {len(skew.records):,} received {skew.share:.0%} of the "
         f"{sum(skew.records):,} records of the last {period}."
     )
-    fix, sample = "Sample its keys to find the cause.", skew.sample
+    fix = "Sample its keys to find the cause."
+    sample = skew.sample
     if sample is not None and sample.advice is not None:
         evidence += f" {sample.explanation.rstrip('.')} ({counted(sample.records_read, 'record')} sampled)."
-        summary, fix = f"{summary} ({str(sample.cause).replace('-', ' ')})", sample.advice
+        summary = f"{summary} ({str(sample.cause).replace('-', ' ')})"
+        fix = sample.advice
     elif skew.sample_error is not None:
         evidence += f" Its keys could not be sampled: {skew.sample_error.rstrip('.')}."
     return Explanation(summary, evidence, fix, ("topic", "keys", Positional(finding.topic)))
@@ -369,7 +377,9 @@ def _skewed(finding: Finding, skew: Skew) -> Explanation:
 
 def _no_spare_replica(finding: Finding, replication: Replication) -> Explanation:
     """Explain a min ISR that requires every replica. The command never leaves a write on only one broker."""
-    factor, min_isr, key = replication.factor, replication.min_isr, "min.insync.replicas"
+    factor = replication.factor
+    min_isr = replication.min_isr
+    key = "min.insync.replicas"
     command: tuple[str, ...] = ()
     if factor > 2 and replication.eligible:
         fix = (
@@ -377,7 +387,8 @@ def _no_spare_replica(finding: Finding, replication: Replication) -> Explanation
             "Changing it now would erase the eligible leader replicas (ELR)."
         )
     elif factor > 2:
-        fix, command = f"Lower {key} to {factor - 1}, or add replicas.", _set_config(finding, key, factor - 1)
+        fix = f"Lower {key} to {factor - 1}, or add replicas."
+        command = _set_config(finding, key, factor - 1)
     elif replication.lacks_brokers:
         fix = (
             f"Start or add brokers until {min_isr + 1} can take replicas, then raise the replication factor to "

@@ -78,10 +78,8 @@ def _traceback_lines(error: BaseException) -> Iterator[str]:
             for number, inner in enumerate(current.exceptions, start=1):
                 yield f"{number} of {len(current.exceptions)} in this group:"
                 yield from _traceback_lines(inner)
-        previous, current = (
-            current,
-            current.__cause__ or (None if current.__suppress_context__ else current.__context__),
-        )
+        previous = current
+        current = current.__cause__ or (None if current.__suppress_context__ else current.__context__)
         if current is not None:
             yield "caused by" if current is previous.__cause__ else "while handling"
 

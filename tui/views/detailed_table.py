@@ -66,7 +66,8 @@ class DetailedTableView(TableView):
 
     def _page_details(self, pages: int) -> bool:
         """Scroll details that only this screen shows, unless the table has rows out of view in that direction."""
-        panel, table = self.detail_panel, self.table
+        panel = self.detail_panel
+        table = self.table
         if not (self.KEEPS_DETAILS and panel.display):
             return False
         has_more = panel.scroll_y < panel.max_scroll_y and table.scroll_y >= table.max_scroll_y

@@ -55,13 +55,15 @@ class LastWriteSweep:
 
     def advance(self, topics: TopicMap, known: LastWriteTimes) -> None:
         """Read the next few of these topics if the budget allows it. `known` holds the times that are cached."""
-        self._topics, self._known = topics, known
+        self._topics = topics
+        self._known = known
         if self._state.monotonic() >= self._next_at:
             self._reader.refresh_if_due()
 
     def _due_topics(self, now: float) -> Iterator[Topic]:
         """Yield the idle topics that have not been read recently."""
-        rates, known = self._state.rates.with_lower_bounds, self._known
+        rates = self._state.rates.with_lower_bounds
+        known = self._known
         for topic in self._topics:
             wait_s = REPEAT_S if topic.name in known else RETRY_S
             if now - self._read_at.get(topic.name, -inf) >= wait_s and not rates.per_s(topic.name):
@@ -71,7 +73,8 @@ class LastWriteSweep:
         """Fetch the last writes of as many due topics as one period's budget allows. Runs on the feed's thread."""
         from ktui.adapters.polling.last_writes import fetch_last_writes
 
-        now, bytes_per_s = self._state.monotonic(), cluster.target.rates_bytes_per_s * BUDGET_SHARE
+        now = self._state.monotonic()
+        bytes_per_s = cluster.target.rates_bytes_per_s * BUDGET_SHARE
         batch, cost_bytes = _take_within(self._due_topics(now), bytes_per_s * PERIOD_S)
         if len(self._read_at) > 2 * len(self._state.newest.topics):
             self._read_at = {name: at for name, at in self._read_at.items() if now - at < REPEAT_S}
@@ -98,7 +101,9 @@ def _take_within(topics: Iterable[Topic], budget_bytes: float) -> tuple[list[Top
     from ktui.adapters.polling.last_writes import MAX_BATCH_PARTITIONS
     from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
 
-    taken, total_bytes, partitions = list[Topic](), 0, 0
+    taken = list[Topic]()
+    total_bytes = 0
+    partitions = 0
     for topic in topics:
         if topic.partition_count > MAX_BATCH_PARTITIONS:
             continue

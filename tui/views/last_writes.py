@@ -89,7 +89,8 @@ class LastWriteReader:
 
         Each topic has its own timer, so that newly visible topics are requested on their own.
         """
-        now, pace = self._state.monotonic(), max(1.0, self._state.pace)
+        now = self._state.monotonic()
+        pace = max(1.0, self._state.pace)
         return frozenset(
             name
             for name in self._idle
@@ -107,7 +108,8 @@ class LastWriteReader:
     def _store(self, times: Mapping[str, int | None]) -> None:
         """Add last write times to the cache, which is emptied if it holds too many deleted topics."""
         if len(self._known) >= len(self._state.newest.topics) + MAX_CACHED_TOPICS:
-            self._known, self._requested_at = {}, {}
+            self._known = {}
+            self._requested_at = {}
         self._known = {**self._known, **times}
         self._changed()
 
@@ -116,6 +118,7 @@ class LastWriteReader:
         from ktui.adapters.polling.last_writes import fetch_last_writes
 
         known = self._state.newest.topics
-        names, self._pending = self._pending or self._idle, frozenset()
+        names = self._pending or self._idle
+        self._pending = frozenset()
         topics = [topic for name in sorted(names) if (topic := known.get(name)) is not None]
         return await fetch_last_writes(cluster.pool, topics, timeout_s=RESPONSE_TIMEOUT_S)

@@ -51,7 +51,8 @@ class PageTabView(View):
         return super().offered_commands().union(TAB_STEPS if self._page_line.display else ())
 
     def run_command(self, name: str) -> None:
-        here, page = self._location, page_at(self._location)
+        here = self._location
+        page = page_at(self._location)
         if name not in TAB_STEPS or here is None or page is None:
             super().run_command(name)
             return

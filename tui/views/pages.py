@@ -60,7 +60,8 @@ class Pages(Vertical):
             view = self._create_view(place)
             view.display = False
             await self.mount(view)
-        previous, self.view = self.view, view
+        previous = self.view
+        self.view = view
         with self.app.batch_update():
             if previous is not view:
                 previous.hide()

@@ -75,7 +75,8 @@ class PeriodicReader(Generic[T]):
 
         Does nothing while a request is in flight, the console is paused or the brokers are not loaded yet.
         """
-        state, now = self._state, self._state.monotonic()
+        state = self._state
+        now = self._state.monotonic()
         period_s = max(self._period_s, self._duration_factor * self._last_duration_s)
         if self.error is not None and self._retries:
             period_s = min(period_s, MAX_RETRY_INTERVAL_S)
@@ -91,7 +92,8 @@ class PeriodicReader(Generic[T]):
         )
         if self._request is not None or is_fresh or state.is_paused or not state.newest.brokers_loaded:
             return
-        self._requested_at, self._refreshes = now, state.refreshes
+        self._requested_at = now
+        self._refreshes = state.refreshes
         self._activity = Activity()
         self._request = state.feed.submit(
             self._fetch if is_explicit else partial(self._fetch_automatically, self._activity)
@@ -133,8 +135,10 @@ class PeriodicReader(Generic[T]):
         """Wait for a request, store its result or error, and notify the owner."""
         started_at = self._state.monotonic()
         try:
-            self.value, self.error = await shielded(asyncio.wrap_future(request)), None
-            self._received_at, self._withheld = self._state.monotonic(), None
+            self.value = await shielded(asyncio.wrap_future(request))
+            self.error = None
+            self._received_at = self._state.monotonic()
+            self._withheld = None
         except AdapterError as error:
             self._store_error(error)
         finally:
@@ -152,4 +156,5 @@ class PeriodicReader(Generic[T]):
                 return  # The last request that was sent says more.
         if self.error is None:
             self._failing_since = self._state.now()
-        self.error, self._withheld = error, None
+        self.error = error
+        self._withheld = None

@@ -57,7 +57,9 @@ class TabbedView(TableScreen):
 
     def set_subject(self, subject: str) -> None:
         """Switch to another resource, and reset the active tab, the filter and all tables."""
-        self.subject, self.tab, self.name_filter = subject, next(iter(self.tables)), NameFilter()
+        self.subject = subject
+        self.tab = next(iter(self.tables))
+        self.name_filter = NameFilter()
         for table in self.tables.values():
             table.clear()
 

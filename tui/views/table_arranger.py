@@ -55,7 +55,8 @@ class TableArranger:
 
     def arrange(self, model: RowModel) -> Steps[RowModel]:
         """Incrementally sort and filter a model. The table can show that model at once afterwards."""
-        criteria, previous = self._criteria(), self._arranged
+        criteria = self._criteria()
+        previous = self._arranged
         if criteria == RowCriteria() or not model.count:
             self._arranged = None
             return model
@@ -69,14 +70,17 @@ class TableArranger:
                 return rows
         among = (yield from self._select(model)) if self._select and criteria.name_filter else None
         arranged = yield from arrange_rows(model, criteria, among)
-        self._arranged, self._applied, self._sorted_at = arranged, criteria, self._monotonic()
+        self._sorted_at = self._monotonic()
+        self._arranged = arranged
+        self._applied = criteria
         return arranged.rows
 
     def _receive(self, model: RowModel) -> None:
         """Arrange a new model and then show it. Work on an earlier model is abandoned if it is no longer useful."""
         criteria = self._criteria()
         is_obsolete = criteria != self._requested or not model.count
-        self._model, self._requested = model, criteria
+        self._model = model
+        self._requested = criteria
         self._rebuild.request(from_start=is_obsolete)
 
     def _show(self, rows: RowModel) -> None:

@@ -175,7 +175,8 @@ class TableScreen(View):
 
     def why_unavailable(self, command: str) -> str | None:
         """Explain why a command for the table or its selected row does not apply."""
-        table, is_marking = self.active_table, command in ("mark", "mark-all")
+        table = self.active_table
+        is_marking = command in ("mark", "mark-all")
         if is_marking and not table.can_mark:
             return "These rows cannot be marked, because no command applies to several of them."
         if table.cursor_key is None and (is_marking or command in ("open", "copy")):
@@ -390,7 +391,8 @@ class TableScreen(View):
     def _sort_by_next_column(self) -> None:
         """Sort by the next column, which is shown if it was hidden. After the last one, return to the default order."""
         columns = self._sort_cycle()
-        keys, (current, _) = [column.key for column in columns], self._chosen_sort or ("", False)
+        keys = [column.key for column in columns]
+        current, _ = self._chosen_sort or ("", False)
         if later := columns[keys.index(current) + 1 :] if current in keys else columns:
             self.sort_by(later[0].key, self.starts_descending(later[0]))
         else:
@@ -451,7 +453,8 @@ class TableScreen(View):
     @property
     def effective_marks(self) -> frozenset[Hashable]:
         """Return the marks that a change applies to, which excludes rows hidden by a filter or a key such as `z`."""
-        rows, marks = self.active_table.listed_rows, self.marks
+        rows = self.active_table.listed_rows
+        marks = self.marks
         if self._listed_marks[0] != (rows, marks):
             self._listed_marks = (
                 (rows, marks),
@@ -530,7 +533,8 @@ class TableScreen(View):
 
         if reminder := last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)
-        priority, columns = InputPriority(self), self.active_table.columns
+        priority = InputPriority(self)
+        columns = self.active_table.columns
         with track_export(path):
             rows = await priority.run(self.exported_rows())
         if rows.count >= _MIN_ROWS_FOR_PROGRESS:

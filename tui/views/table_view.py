@@ -149,7 +149,8 @@ class TableView(TableScreen):
         if self.marks and self.state.newest.is_loaded:
             self.marks = frozenset(filter(self._is_mark_valid, self.marks))
         super().update_view()
-        self._built_from, self._built_at = (self.state.rates, self.state.groups), self.state.monotonic()
+        self._built_from = (self.state.rates, self.state.groups)
+        self._built_at = self.state.monotonic()
         self.rebuild.request()
 
     def tick(self) -> None:
@@ -207,7 +208,8 @@ class TableView(TableScreen):
 
     def set_sort(self, column: str, is_descending: bool) -> None:
         """Sort by a column of `SORTS` and rebuild the rows. `is_descending` reverses its default direction."""
-        self.sort, self._has_user_sort = (column, is_descending), True
+        self.sort = (column, is_descending)
+        self._has_user_sort = True
         self._set_cell_sort(None)
 
     def _clear_sort(self) -> None:
@@ -215,7 +217,8 @@ class TableView(TableScreen):
         super()._clear_sort()
 
     def _use_default_sort(self) -> None:
-        self.sort, self._has_user_sort = (self._default_column, False), False
+        self.sort = (self._default_column, False)
+        self._has_user_sort = False
 
     @property
     def _default_column(self) -> str:

@@ -186,7 +186,8 @@ class View(Vertical):
 
     def all_commands(self) -> frozenset[str]:
         """Return the names of the commands of the view, of every table, and of a tail that is out of sight."""
-        names, tail = self.offered_commands() | self.table_commands(), self.state.tail
+        names = self.offered_commands() | self.table_commands()
+        tail = self.state.tail
         return names if tail is None else names | tail.commands()
 
     # The selected object
@@ -340,7 +341,8 @@ class View(Vertical):
 
     def selection_for_command(self, command: str) -> Selection:
         """Return the resources that `command` applies to."""
-        shown, target = self.current_selection(), self._key_targets().get(command)
+        shown = self.current_selection()
+        target = self._key_targets().get(command)
         return shown if target is None else object_keys.selection_for(command, target, shown)
 
     def pinned_topics(self) -> Collection[str]:
@@ -424,7 +426,8 @@ class View(Vertical):
 
     def show_title(self) -> None:
         """Draw the title line: the title, the filter, the breadcrumbs and the notes."""
-        title, filtered = self.title(), self.filter_remark()
+        title = self.title()
+        filtered = self.filter_remark()
         # Next to a long title, the filter would be truncated first.
         is_right = cell_width(title) + cell_width(filtered) > 2 * self.available_width // 3
         segments = [StatusSegment(title), StatusSegment(filtered, grow_right=is_right)]

@@ -68,7 +68,8 @@ class FilterBar(PromptBar):
     def open(self, text: str = "") -> None:
         """Show the bar with the previous filter selected, so that typing replaces it."""
         super().open(text)
-        self._opened_with, self._cycled = text, ()
+        self._opened_with = text
+        self._cycled = ()
         self._input.select_all()
 
     def _action_recall(self) -> None:

@@ -55,7 +55,8 @@ class KeyBar(LineWidget):
         """Simulate a press of the key whose hint was clicked."""
         end = 0
         for key, label in self._keys:
-            start, end = end, end + text_width(f"{key} {label}") + GAP
+            start = end
+            end = end + text_width(f"{key} {label}") + GAP
             if start <= event.x < end - GAP <= self.size.width:
                 self.app.simulate_key(_textual_key_name(key))
 

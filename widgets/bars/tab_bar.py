@@ -143,7 +143,8 @@ class TabBar(LineWidget):
     def show(self, tabs: Sequence[Tab], current: str | None) -> None:
         """Replace the tabs and highlight the one named `current`."""
         if (new_tabs := tuple(tabs)) != self._tabs or current != self._current:
-            self._tabs, self._current = new_tabs, current
+            self._tabs = new_tabs
+            self._current = current
             self.repaint_changed()
 
     def build_line(self, width: int) -> Line:

@@ -201,7 +201,8 @@ def _time_axis(start: float, end: float, cells: int, zone: tzinfo | None, events
         return all(column + len(text) < at or at + len(event.words) < column for at, event in events)
 
     last = f"{to_datetime(end, zone):%H:%M:%S}"
-    line, last_column = "", cells - len(last)
+    line = ""
+    last_column = cells - len(last)
     for tick in time_ticks(start, end, cells // CELLS_PER_TIME, zone=zone):
         column = int((tick.at - start) / (end - start) * cells)
         if len(line) <= column <= last_column - len(tick.label) - 2 and is_free(column, tick.label):

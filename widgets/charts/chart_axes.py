@@ -48,7 +48,8 @@ def value_axis_ticks(lowest: float, highest: float, most: int) -> tuple[float, .
 
     There are no more than `most` ticks where that is possible.
     """
-    low, high = min(0.0, lowest), max(0.0, highest)
+    low = min(0.0, lowest)
+    high = max(0.0, highest)
     if high <= low:
         high = 1.0
     intervals = max(2 if low < 0 < high else 1, most - 1)
@@ -118,12 +119,14 @@ def _time_label(timestamp: float, step: int, zone: tzinfo | None) -> str:
 
 def time_range_labels(start: float, end: float, zone: tzinfo | None) -> tuple[str, ...]:
     """Return labels for a time range from longest to shortest, each with the time zone's name."""
-    first, last = to_datetime(start, zone), to_datetime(end, zone)
+    first = to_datetime(start, zone)
+    last = to_datetime(end, zone)
     dates = f"{first:%Y-%m-%d %H:%M:%S} to {last:%Y-%m-%d %H:%M:%S}"
     shorter = (f"{first:%m-%d %H:%M} to {last:%m-%d %H:%M}", f"{first:%m-%d} to {last:%m-%d}")
     if first.date() == last.date():
         times = f"{first:%H:%M:%S} to {last:%H:%M:%S}"
-        dates, shorter = f"{first:%Y-%m-%d} {times}", (times, f"{first:%H:%M} to {last:%H:%M}")
+        dates = f"{first:%Y-%m-%d} {times}"
+        shorter = (times, f"{first:%H:%M} to {last:%H:%M}")
     return tuple(f"{label} {last.tzname()}" for label in (dates, *shorter))
 
 

@@ -278,7 +278,8 @@ def _build_curves(shown: Sequence[Sequence[Stretch]], start: float, column_s: fl
 
     Times are relative to the start of the axis, so that neighbouring points do not lose precision.
     """
-    curves, count = [], len(shown)
+    curves = []
+    count = len(shown)
     for number, segments in enumerate(shown):
         thinned = [_downsample(segment, column_s) for segment in segments]
         points = [point for segment in thinned for point in segment]

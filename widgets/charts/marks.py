@@ -86,12 +86,15 @@ def overlay_markers(
 
     `drawn` is the row's text, and `tones` has one tone per character.
     """
-    characters, inks = list(drawn), list(tones)
+    characters = list(drawn)
+    inks = list(tones)
     for column, event in marks:
-        characters[column], inks[column] = MARK, event.tone
+        characters[column] = MARK
+        inks[column] = event.tone
     for start, event in words:
         end = start + len(event.words)
-        characters[start:end], inks[start:end] = event.words, [event.tone] * len(event.words)
+        characters[start:end] = event.words
+        inks[start:end] = [event.tone] * len(event.words)
     position = 0
     for tone, group in groupby(inks):
         end = position + sum(1 for _ in group)

@@ -74,7 +74,8 @@ def render_sparkline(
     cells = _cell_values(values, width, shape)
     highest = top or _highest(cells)
     is_partial = isinstance(next((value for value in reversed(cells) if value is not None), None), LowerBound)
-    ramp, gap = (_LOWER_BOUND_RAMPS if is_partial else _RAMPS)[shape.glyphs], _GAPS[shape.glyphs]
+    ramp = (_LOWER_BOUND_RAMPS if is_partial else _RAMPS)[shape.glyphs]
+    gap = _GAPS[shape.glyphs]
     text = "".join(
         gap
         if value is None or (isinstance(value, LowerBound) and not is_partial)

@@ -314,7 +314,8 @@ class FormScreen(Dialog[dict[str, str] | None]):
 
     def _update_from_values(self) -> None:
         """Update field visibility, error messages and the preview to match the current values."""
-        errors, values = self.errors(), self.values()
+        errors = self.errors()
+        values = self.values()
         for row in self._rows:
             is_collapsed = row.spec.is_advanced and not self._advanced.is_expanded
             row.display = is_field_visible(row.spec, values) and not is_collapsed

@@ -102,7 +102,8 @@ class LinesInput(TextArea):
 
 def _common_prefix(words: Sequence[str]) -> str:
     """Return the longest prefix that all the words share."""
-    first, last = min(words), max(words)
+    first = min(words)
+    last = max(words)
     return first[
         : next((index for index, (a, b) in enumerate(zip(first, last, strict=False)) if a != b), len(first))
     ]
@@ -159,7 +160,8 @@ class Choice(LineWidget, can_focus=True):
 
     async def _on_key(self, event: events.Key) -> None:
         """Select the value that starts with the letters typed so far, or the next that starts with this one."""
-        typed, self._typed = self._typed, ""
+        typed = self._typed
+        self._typed = ""
         if not (event.is_printable and event.character):
             return
         letter = event.character.lower()

@@ -92,7 +92,8 @@ class LineInput(Input):
 
     def render_line(self, y: int) -> Strip:
         """End text that does not fit with an ellipsis, so that a prefilled name cannot pass for a shorter one."""
-        strip, width = super().render_line(y), self.scrollable_content_region.width
+        strip = super().render_line(y)
+        width = self.scrollable_content_region.width
         hidden = self._position_to_cell(len(self.value)) - self.scroll_offset.x - width
         if y or self.has_focus or hidden <= 0 or width < 2:
             return strip

@@ -24,13 +24,15 @@ class PasteSplitter:
         while text:
             marker = PASTE_START if self._pasted is None else PASTE_END
             before, found, rest = (self._recent + text).partition(marker)
-            piece, text = text[: len(text) - len(rest)], rest
+            piece = text[: len(text) - len(rest)]
+            text = rest
             self._recent = "" if found else before[-len(marker) :]
             if self._pasted is None:
                 self._pasted = [] if found else None
                 yield piece, False
             elif found:
-                pasted, self._pasted = "".join((*self._pasted, piece)), None
+                pasted = "".join((*self._pasted, piece))
+                self._pasted = None
                 yield pasted.removesuffix(PASTE_END), True
             else:
                 self._pasted.append(piece)

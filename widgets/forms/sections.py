@@ -15,7 +15,8 @@ from ktui.widgets.lines.line_widget import LineWidget
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from ktui.widgets.text.fitting import text_width
 
-_OPEN, _CLOSED = "▾", "▸"
+_OPEN = "▾"
+_CLOSED = "▸"
 _LABEL = "Advanced"
 
 

@@ -69,7 +69,8 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
 
     def show(self, lines: Sequence[Line]) -> None:
         """Replace the lines. A panel whose height is `auto` resizes to fit them."""
-        self._lines, count = tuple(lines), len(self._shown)
+        self._lines = tuple(lines)
+        count = len(self._shown)
         self._reflow(self._content_size.width)
         may_rewrap = self._wrap and bool(self._lines) and not self._content_size.width
         if (len(self._shown) != count or may_rewrap) and self.styles.is_auto_height:

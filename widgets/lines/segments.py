@@ -54,7 +54,8 @@ def _fitting(segments: Sequence[StatusSegment], width: int) -> list[StatusSegmen
         return width - required_width(list(kept.values()))
 
     def resize(index: int, shorten: Callable[[int], Line]) -> None:
-        whole, room = segments[index], cell_width(kept[index].runs) + spare()
+        whole = segments[index]
+        room = cell_width(kept[index].runs) + spare()
         kept[index] = whole if room >= cell_width(whole.runs) else replace(whole, runs=shorten(room))
 
     steps = [(segment.rank, index) for index, segment in kept.items()]

@@ -139,7 +139,8 @@ class TailLines(Widget, can_focus=True):
         if self.is_following:
             self._top = max(self._shown.first, self._shown.end - height)
             self._cursor = max(self._shown.first, self._shown.end - 1)
-        before, self._painted = self._painted, [self._build_strip(y, width) for y in range(height)]
+        before = self._painted
+        self._painted = [self._build_strip(y, width) for y in range(height)]
         changed = [y for y in range(height) if y >= len(before) or before[y] != self._painted[y]]
         if len(self._strip_cache) > 4 * height:
             self._strip_cache.clear()
@@ -150,7 +151,8 @@ class TailLines(Widget, can_focus=True):
     @property
     def is_racing(self) -> bool:
         """Return whether more than a screenful of lines has arrived since this property was last read."""
-        previous_end, self._drawn_end = self._drawn_end, self._newest.end
+        previous_end = self._drawn_end
+        self._drawn_end = self._newest.end
         return self._newest.end - previous_end > self.size.height > 0
 
     @property
@@ -228,7 +230,9 @@ class TailLines(Widget, can_focus=True):
 
     def _place_cursor(self, number: int) -> None:
         """Move the cursor to the existing line nearest to `number`, and scroll it into view."""
-        first, end, height = self._shown.first, self._shown.end, max(1, self.size.height)
+        first = self._shown.first
+        end = self._shown.end
+        height = max(1, self.size.height)
         self._cursor = min(max(number, first), max(first, end - 1))
         max_top = max(first, end - height)
         self._top = min(max(self._top, self._cursor - height + 1, first), self._cursor, max_top)

@@ -162,7 +162,8 @@ class FlowControlledApp(App[Result]):
             self._screen_buffer.apply_update(renderable)
         except (AttributeError, TypeError, ValueError):
             # This version of Textual builds frames differently. Send them unmodified from now on.
-            self._screen_buffer, self._is_format_supported = None, False
+            self._screen_buffer = None
+            self._is_format_supported = False
             super()._display(screen, renderable)
             screen.refresh(layout=True)
             return
@@ -217,7 +218,8 @@ class FlowControlledApp(App[Result]):
             self._response_timer.stop()
             self._response_timer = None
         if self._deferred_action is not None and not self._frames.has_pending:
-            callback, self._deferred_action = self._deferred_action, None
+            callback = self._deferred_action
+            self._deferred_action = None
             callback()
         self._send_frame()
 

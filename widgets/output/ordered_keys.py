@@ -194,7 +194,8 @@ class OrderedKeysApp(App[Result]):
         """Wait until no messages are in flight between the focused or clicked widget and the app."""
         await _wait_for_queue(self)
         # Text opens nothing, so one idle pass is enough once the user has paused.
-        quiet, before = int(self._was_text and not self._keys), self._input_ancestry()
+        quiet = int(self._was_text and not self._keys)
+        before = self._input_ancestry()
         for _ in range(MAX_ROUNDS):
             if quiet == QUIET_ROUNDS or not self.is_running:
                 return
@@ -202,13 +203,15 @@ class OrderedKeysApp(App[Result]):
                 await _wait_for_queue(pump)
             chain = self._input_ancestry()
             is_quiet = chain == before and not any(pump.message_queue_size for pump in chain)
-            quiet, before = (quiet + 1 if is_quiet else 0), chain
+            quiet = quiet + 1 if is_quiet else 0
+            before = chain
 
     def _input_ancestry(self) -> list[MessagePump]:
         """Return the clicked widget, the focused widget (or the screen) and their ancestors, innermost first."""
         if not self.screen_stack:
             return []
-        focused, pressed = (self.focused or self.screen).ancestors_with_self, self._pointer.pressed
+        focused = (self.focused or self.screen).ancestors_with_self
+        pressed = self._pointer.pressed
         clicked = pressed.ancestors_with_self if pressed is not None and pressed.is_attached else []
         return [*(node for node in clicked if node not in focused), *focused]
 

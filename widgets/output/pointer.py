@@ -47,7 +47,8 @@ class PointerGuard:
             is_valid = is_valid and (target is self.pressed or not self._repeats_press(event))
             self._is_press_dropped = not is_valid
             if is_valid:
-                self._press, self.pressed = event, target
+                self._press = event
+                self.pressed = target
         return is_valid
 
     def _repeats_press(self, event: events.MouseDown) -> bool:

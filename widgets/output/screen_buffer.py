@@ -59,10 +59,8 @@ class CellRow:
             return start
         # As in a terminal, half of a double-width character becomes a space.
         if end - start < len(cells) and cells[end - start] == "":
-            cells, styles = (
-                (*cells[: end - start - 1], " "),
-                (*styles[: end - start - 1], style_for_space(look)),
-            )
+            cells = (*cells[: end - start - 1], " ")
+            styles = (*styles[: end - start - 1], style_for_space(look))
         if start and self.characters[start] == "":
             self.characters[start - 1] = " "
         if end < len(self.characters) and self.characters[end] == "":

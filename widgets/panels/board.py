@@ -73,7 +73,8 @@ class PanelBoard(Widget, can_focus=True):
 
     def show(self, placed: Sequence[PlacedPanel]) -> None:
         """Replace the panels, keeping the same item selected or else the item that took its position."""
-        previous_key, previous_index = self.selected, self._selected_index
+        previous_key = self.selected
+        previous_index = self._selected_index
         self._placed = tuple(placed)
         self._selectables = tuple(_selectables(self._placed))
         keys = self.keys
@@ -121,7 +122,8 @@ class PanelBoard(Widget, can_focus=True):
 
     def _redraw_changed(self) -> None:
         """Rebuild the board and refresh only the panel rows that changed, since every repainted cell takes time."""
-        before, count = self._panel_cache, len(self._strips)
+        before = self._panel_cache
+        count = len(self._strips)
         self._panel_cache = dict(before)
         self._strips = self._build_strips()
         if before.keys() != self._panel_cache.keys() or len(self._strips) != count:
@@ -158,7 +160,8 @@ class PanelBoard(Widget, can_focus=True):
                 line = pieces.setdefault(y, [])
                 gap = placed.region.x - sum(part.cell_length for part in line)
                 line += [Strip.blank(gap, self._tones[Tone.NORMAL]), strip] if gap > 0 else [strip]
-        width, blank = self.size.width, self._tones[Tone.NORMAL]
+        width = self.size.width
+        blank = self._tones[Tone.NORMAL]
         return [
             Strip.join(pieces.get(y, [])).adjust_cell_length(width, blank)
             for y in range(max(pieces, default=-1) + 1)
@@ -176,7 +179,8 @@ class PanelBoard(Widget, can_focus=True):
 
     def _panel_strips(self, placed: PlacedPanel, selection: Region | None) -> Iterator[Strip]:
         """Yield the strips of a panel's title, rows and bottom border, highlighting `selection`."""
-        region, tone = placed.region, placed.panel.tone
+        region = placed.region
+        tone = placed.panel.tone
         row = selection.y - region.y if selection is not None else -1
         yield self._title_strip(placed, is_selected=row == 0)
         for number in range(placed.row_count):

@@ -65,7 +65,9 @@ def top_border(placed: PlacedPanel) -> tuple[Line, Line, Line]:
 
     For example: `╭─ Brokers ──────── leaders   disk ─╮`.
     """
-    panel, width, tone = placed.panel, placed.region.width, placed.panel.tone
+    panel = placed.panel
+    width = placed.region.width
+    tone = placed.panel.tone
     start, end = ("╭─", "─╮") if placed.is_boxed else ("─", "─")
     available = width - len(start) - len(end) - 2
     notes = panel.notes if cell_width(panel.title) + cell_width(panel.notes) + 3 <= available else ()

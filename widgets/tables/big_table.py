@@ -263,7 +263,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
 
     def return_to_top(self) -> None:
         """Show the next model from its first row. A lower cursor follows its row only if that is then visible."""
-        self._stays_on_top, self._returns_to_top = True, self._index > 0
+        self._stays_on_top = True
+        self._returns_to_top = self._index > 0
 
     def clear(self) -> None:
         """Remove the rows and the marks, and forget the cursor, which otherwise returns to a row with its key."""
@@ -308,7 +309,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             return
         index = max(0, min(index, count - 1))
         if index != self._index:
-            self._index, self._key = index, self._model.row(index).key
+            self._key = self._model.row(index).key
+            self._index = index
             # A row that is chosen while a large table is being sorted keeps the cursor.
             self._returns_to_top = False
         top = self._offset_to_reveal(self._index, self.scroll_offset.y)
@@ -342,7 +344,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._stays_on_top = False
         found = None if self._key is None or stays_on_top else self._model.index_of(self._key)
         if self._returns_to_top and (found is None or found >= self._body_height):
-            found, self._index = None, 0
+            found = None
+            self._index = 0
         if found is not None:
             self._index = found
         elif count:
@@ -478,7 +481,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         if index >= self._model.count:
             text = "" if self._model.count else _message_line(self._empty_text, width, y - EMPTY_TEXT_LINE)
             return _RenderedLine(self._painter.placeholder(text, width))
-        cursor, cached = index == self._index, self._row_cache.get(index)
+        cursor = index == self._index
+        cached = self._row_cache.get(index)
         if cached and cached.cursor == cursor:
             return cached
         row = self._row_at(index)

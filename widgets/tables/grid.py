@@ -31,10 +31,12 @@ class _GridPainter(TablePainter):
     def row(self, row: Row, width: int, *, cursor: bool) -> Strip:
         if not cursor or self.cursor_column is None:
             return super().row(row, width, cursor=False)
-        selected, layout = super().row(row, width, cursor=True), self.column_layout(width)
+        selected = super().row(row, width, cursor=True)
+        layout = self.column_layout(width)
         if not 0 < self.cursor_column < len(layout):
             return selected
-        first, cell = layout[0], layout[self.cursor_column]
+        first = layout[0]
+        cell = layout[self.cursor_column]
         cuts = [GUTTER + x for x in (first.width, cell.start, cell.start + cell.width)]
         sources = (selected, super().row(row, width, cursor=False)) * 2
         return Strip.join(map(Strip.crop, sources, (0, *cuts), (*cuts, width)))

@@ -38,7 +38,8 @@ class NameList(tuple[TextRun, ...]):
     @classmethod
     def of(cls, runs: Iterable[TextRun], summary: TextRun, min_width: int) -> NameList:
         cell = cls(runs)
-        cell.summary, cell.min_width = summary, min_width
+        cell.summary = summary
+        cell.min_width = min_width
         return cell
 
 
@@ -52,11 +53,13 @@ class TableNames:
 
     def use_model(self, model: RowModel) -> bool:
         """Switch to another model, and return whether labels that are in use may have changed."""
-        self._model, has_changed = model, False
+        self._model = model
+        has_changed = False
         for (index, key), (spec, labels) in self._columns.items():
             names = self._read(index, spec)
             if names.parts != labels.index.parts:
-                self._columns[index, key], has_changed = (spec, Labels(names, len(spec.title))), True
+                self._columns[index, key] = (spec, Labels(names, len(spec.title)))
+                has_changed = True
         return has_changed
 
     def forget_columns(self) -> None:
@@ -102,7 +105,8 @@ class TableNames:
 
     def _with_label(self, runs: Line, width: int, column: PlacedColumn) -> Line:
         """Label the name that starts a cell. A symbol after it, such as `*`, is always kept."""
-        name, rest = runs[0], runs[1:]
+        name = runs[0]
+        rest = runs[1:]
         if not rest and len(name.text) <= width and name.text.isascii() and not self.prefix(column):
             return runs
         suffix = cell_width(rest)

@@ -32,7 +32,8 @@ class RowStore:
         is_same = model.context is self._context or model.context == self._context
         if not is_same or len(self._rows) >= _MAX_ROWS:
             self._rows.clear()
-        self._context, item = model.context, model.item_at(index)
+        self._context = model.context
+        item = model.item_at(index)
         if item not in self._rows:
             self._rows[item] = model.row(index)
         return self._rows[item]

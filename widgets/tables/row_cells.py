@@ -58,9 +58,12 @@ def sized_cells(
     room = width - GUTTER
     note = _note_beside_name(row, columns, names)
     for column in columns:
-        spec, size, gap = column.spec, column.width, column.gap
+        spec = column.spec
+        size = column.width
+        gap = column.gap
         if size + gap > room:
-            size, gap = min(size, room), max(0, room - size)
+            gap = max(0, room - size)
+            size = min(size, room)
         runs = as_line(row.cells[column.index]) if column.index < len(row.cells) else ()
         if note and column is columns[0]:
             cells = size - text_width(note.text)

@@ -45,7 +45,8 @@ class TablePainter:
         if key == self._sorted_by:
             return False
         before = self.column_layout(width)
-        self._sorted_by, self._width = key, -1
+        self._sorted_by = key
+        self._width = -1
         return self.column_layout(width) != before
 
     def column_layout(self, width: int) -> tuple[PlacedColumn, ...]:

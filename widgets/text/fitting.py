@@ -118,7 +118,8 @@ def wrap_line(whole: Line, width: int) -> tuple[Line, ...]:
             if used + size > width:
                 if not is_space:
                     lines.append(_strip_trailing_spaces(current))
-                    current, used = [piece], size
+                    current = [piece]
+                    used = size
                 continue
             if is_space and not current and lines:
                 continue

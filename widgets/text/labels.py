@@ -87,7 +87,8 @@ class Labels:
     @cached_property
     def _prefix_ends(self) -> list[int]:
         """Return the lengths that a prefix can have, in ascending order. A lone name is never split."""
-        names, shared = self.index.names, self.index.shared_start
+        names = self.index.names
+        shared = self.index.shared_start
         if not names or names[0] == names[-1]:
             return []
         words = WORD.finditer(names[0], 0, len(shared) + 1)
@@ -191,7 +192,8 @@ class _Draft:
 
     def __init__(self, name: str, index: NameIndex, skipped: int) -> None:
         self.name = rest = name[skipped:]
-        self._index, self._skipped = index, skipped
+        self._index = index
+        self._skipped = skipped
         self._all = _bits(0, len(rest))
         self._wide = (
             0 if rest.isascii() else sum(1 << at for at, each in enumerate(rest) if text_width(each) > 1)
@@ -297,7 +299,8 @@ class _Draft:
         """Keep the first and last words, and return whether they leave enough room to tell the name apart."""
         if not self._words:
             return False
-        first_end, last_start = self._words[0][2], self._words[-1][1]
+        first_end = self._words[0][2]
+        last_start = self._words[-1][1]
         if not self._skipped and first_end <= _MAX_END_WIDTH:
             self._kept |= _bits(0, first_end)
         if len(self.name) - last_start <= _MAX_END_WIDTH:

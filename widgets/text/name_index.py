@@ -71,8 +71,10 @@ class NameIndex:
 
         The name itself need not be listed. Its length is among the positions if another name extends it.
         """
-        names, forks = self.names, []
-        low, high = 0, len(names)
+        names = self.names
+        forks = []
+        low = 0
+        high = len(names)
         while low < high and not names[low] == names[high - 1] == name:
             shared = self._shared_by(low, high)
             fork = len(shared if name.startswith(shared) else _common_start(name, shared))

@@ -102,7 +102,8 @@ class ToneStyles:
 
     def invalidate(self) -> None:
         """Clear the cache, and refresh the widget if any style that it used has changed."""
-        before, self._styles = self._styles, {}
+        before = self._styles
+        self._styles = {}
         self._selected_styles.clear()
         self.revision += 1
         if any(self[tone] != style for tone, style in before.items()):

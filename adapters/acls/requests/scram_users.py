@@ -80,7 +80,8 @@ class ScramCredential:
 
 def derive_credential(password: Secret, mechanism: str, iterations: int) -> ScramCredential:
     """Hash a password with a new random salt. This deliberately takes a few milliseconds."""
-    salt, text = os.urandom(_SALT_BYTES), password.reveal().encode("utf-8", "surrogateescape")
+    salt = os.urandom(_SALT_BYTES)
+    text = password.reveal().encode("utf-8", "surrogateescape")
     salted = hashlib.pbkdf2_hmac(_DIGESTS[mechanism], text, salt, iterations)
     return ScramCredential(mechanism, iterations, salt, salted)
 

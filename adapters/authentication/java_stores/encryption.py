@@ -48,7 +48,9 @@ _MAC_DIGESTS: Final = {
     "2.16.840.1.101.3.4.2.2": "sha384",
     "2.16.840.1.101.3.4.2.3": "sha512",
 }
-_KEY_PURPOSE, _IV_PURPOSE, _MAC_PURPOSE = 1, 2, 3
+_KEY_PURPOSE = 1
+_IV_PURPOSE = 2
+_MAC_PURPOSE = 3
 _SHA1_BYTES: Final = 20
 _LEGACY_IV_BYTES: Final = 8
 _MAX_PADDING_BYTES: Final = 16
@@ -73,7 +75,8 @@ def decrypt(algorithm: Element, data: bytes, password: str, budget: WorkBudget) 
     if name == _PBES2:
         return _decrypt_pbes2(algorithm[1], data, password, budget)
     cipher, key_bytes = _look_up(_PKCS12_CIPHERS, algorithm[0])
-    salt, iterations = algorithm[1][0].octets(), _iterations(algorithm[1][1])
+    salt = algorithm[1][0].octets()
+    iterations = _iterations(algorithm[1][1])
     for secret in _pkcs12_encodings(password):
         budget.spend(_RC2_ITERATIONS_PER_BYTE * len(data) if cipher is decrypt_rc2_cbc else 0)
         key = _derive("sha1", _KEY_PURPOSE, secret, salt, iterations, key_bytes, budget)
@@ -87,7 +90,8 @@ def verify_mac(mac_data: Element, content: bytes, password: str, budget: WorkBud
     """Return whether a PKCS12 file's MAC matches its content and the password. Raises StoreError or DerError."""
     digest = _look_up(_MAC_DIGESTS, mac_data[0][0][0])
     iterations = _iterations(mac_data[2]) if len(mac_data.children) > 2 else 1
-    secret, size = next(_pkcs12_encodings(password)), hashlib.new(digest).digest_size
+    secret = next(_pkcs12_encodings(password))
+    size = hashlib.new(digest).digest_size
     key = _derive(digest, _MAC_PURPOSE, secret, mac_data[1].octets(), iterations, size, budget)
     return hmac.compare_digest(hmac.digest(key, content, digest), mac_data[0][1].octets())
 
@@ -111,9 +115,11 @@ def _iterations(element: Element) -> int:
 
 def _decrypt_pbes2(parameters: Element, data: bytes, password: str, budget: WorkBudget) -> bytes | None:
     """Decrypt with a key from PBKDF2 (RFC 8018, 6.2), or return None if the password does not match."""
-    derive, derivation = _look_up(_PBES2_KDFS, parameters[0][0]), parameters[0][1]
+    derive = _look_up(_PBES2_KDFS, parameters[0][0])
+    derivation = parameters[0][1]
     cipher, key_bytes = _look_up(_PBES2_CIPHERS, parameters[1][0])
-    iterations, last = _iterations(derivation[1]), derivation.children[-1]
+    iterations = _iterations(derivation[1])
+    last = derivation.children[-1]
     digest = "sha1" if last.tag == INTEGER else _look_up(_HMAC_DIGESTS, last[0])
     budget.spend(iterations)
     secret = password.encode(errors="surrogatepass")
@@ -182,7 +188,9 @@ def _decrypt_jks_key(data: bytes, password: str) -> bytes | None:
     if len(data) <= 2 * _SHA1_BYTES:
         raise DerError("a private key is truncated")
     secret = utf_16(password)
-    block, encrypted, check = data[:_SHA1_BYTES], data[_SHA1_BYTES:-_SHA1_BYTES], data[-_SHA1_BYTES:]
+    block = data[:_SHA1_BYTES]
+    encrypted = data[_SHA1_BYTES:-_SHA1_BYTES]
+    check = data[-_SHA1_BYTES:]
     stream = bytearray()
     while len(stream) < len(encrypted):
         block = hashlib.sha1(secret + block).digest()

@@ -38,7 +38,8 @@ class _Reader:
 
     def take(self, count: int) -> bytes:
         """Return the next bytes. Raises StoreError if the file ends before them."""
-        start, self.position = self.position, self.position + count
+        start = self.position
+        self.position = self.position + count
         if self.position > len(self._data):
             raise StoreError("is damaged: the data is truncated")
         return self._data[start : self.position]
@@ -70,7 +71,8 @@ def parse_jks(data: bytes, password: str | None) -> JavaStore:
     keys: list[KeyEntry] = []
     trusted: list[Certificate] = []
     for _ in range(reader.number()):
-        kind, alias = reader.number(), reader.text()
+        kind = reader.number()
+        alias = reader.text()
         reader.take(_TIMESTAMP_BYTES)
         if kind == _KEY_ENTRY:
             key = reader.entry()
@@ -81,7 +83,8 @@ def parse_jks(data: bytes, password: str | None) -> JavaStore:
             trusted.append(reader.certificate())
         else:
             raise StoreError(f"is damaged: unknown entry type {kind}")
-    content, digest = data[: reader.position], reader.take(_DIGEST_BYTES)
+    content = data[: reader.position]
+    digest = reader.take(_DIGEST_BYTES)
     if password is not None:
         expected = hashlib.sha1(utf_16(password) + _DIGEST_SALT + content).digest()
         if not hmac.compare_digest(digest, expected):

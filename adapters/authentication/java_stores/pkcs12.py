@@ -87,7 +87,8 @@ def _read_bags(safes: Element, password: str, budget: WorkBudget) -> Iterator[_B
 
 def _parse_bag(bag: Element) -> _Bag:
     """Parse a SafeBag that holds a key or a certificate."""
-    kind, value = bag[0].oid(), bag[1][0]
+    kind = bag[0].oid()
+    value = bag[1][0]
     listed = bag[2].children if len(bag.children) > 2 else ()
     attributes = {attribute[0].oid(): attribute[1].octets() for attribute in listed}
     return _Bag(

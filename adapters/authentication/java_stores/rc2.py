@@ -35,7 +35,8 @@ def decrypt_rc2_cbc(key: bytes, iv: bytes, data: bytes) -> bytes:
 
 def _expand_key(key: bytes) -> Sequence[int]:
     """Return the 64 words of the key schedule, with an effective key length that equals the actual one."""
-    size, expanded = len(key), list(key)
+    size = len(key)
+    expanded = list(key)
     for index in range(size, 128):
         expanded.append(_PI_TABLE[(expanded[-1] + expanded[index - size]) & 0xFF])
     expanded[128 - size] = _PI_TABLE[expanded[128 - size]]
@@ -48,7 +49,9 @@ def _decrypt_block(words: list[int], schedule: Sequence[int]) -> bytes:
     """Undo the 16 mixing rounds and the 2 mashing rounds on one block."""
     for mix in reversed(range(16)):
         for index in (3, 2, 1, 0):
-            word, shift, previous = words[index], _ROTATIONS[index], words[index - 1]
+            word = words[index]
+            shift = _ROTATIONS[index]
+            previous = words[index - 1]
             mixed = (previous & words[index - 2]) + (~previous & words[index - 3])
             words[index] = ((word >> shift | word << 16 - shift) - schedule[4 * mix + index] - mixed) & 0xFFFF
         if mix in (11, 5):

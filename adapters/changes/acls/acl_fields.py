@@ -137,7 +137,8 @@ def acls_from_values(values: Values) -> tuple[AclEntry, ...]:
             raise ConfigError(
                 "Specify an operation and a resource, such as a topic, or use the consumer or producer role."
             )
-    hosts, pattern = _hosts_from_values(values, permission), values["resource_pattern_type"]
+    hosts = _hosts_from_values(values, permission)
+    pattern = values["resource_pattern_type"]
     return tuple(
         AclEntry(
             principal, kind, name,
@@ -181,7 +182,8 @@ def _operations_for_roles(
 
 def _hosts_from_values(values: Values, permission: Permission) -> tuple[str, ...]:
     """Return the hosts that the ACLs apply to. A form has one field for them, whatever the permission."""
-    allowed, denied = values["allow_host"], values.get("deny_host")
+    allowed = values["allow_host"]
+    denied = values.get("deny_host")
     if "deny_host" in values and (denied if permission is Permission.ALLOW else allowed):
         raise ConfigError("Use --allow-host with --allow-principal, and --deny-host with --deny-principal.")
     return _distinct(allowed or denied or ANY_HOST)

@@ -69,7 +69,8 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
             ):
                 raise outdated_plan_error(f"the offsets of {change.connector} have changed")
 
-        read, undo = partial(change.worker.offsets, change.connector), self.undo(change, context.target)
+        read = partial(change.worker.offsets, change.connector)
+        undo = self.undo(change, context.target)
         shown = Precondition("connector offsets", change.before, lambda _: read(), check, is_advisory=True)
         return replace(draft, change=change, facts=(*draft.facts, *steps), undo=undo, preconditions=(shown,))
 

@@ -99,7 +99,8 @@ async def wait_until_settled(
         nonlocal since, states
         current = () if found is None else _states(found)
         if current != states:
-            states, since = current, time.monotonic()
+            states = current
+            since = time.monotonic()
         if found is None or TRANSIENT_STATES.intersection(current):
             return False
         return is_sure(found) or time.monotonic() - since >= _STABLE_FRACTION * context.patience.wait_s

@@ -49,7 +49,8 @@ async def deliver(
     queues: dict[TopicPartition, list[list[OutgoingRecord]]] = {}
     for item in letters:
         queues.setdefault((item.topic, item.partition), [[]])[0].append(item)
-    delivery, producer_id = Delivery(), await producer.start()
+    delivery = Delivery()
+    producer_id = await producer.start()
     while queues and delivery.failure is None:
         groups = [queue.pop(0) for queue in queues.values()]
         batches = [_build_batch(group, *targets[group[0].topic]) for group in groups]

@@ -217,7 +217,8 @@ def _format_groups(groups: Sequence[ReadingGroup]) -> str:
 
 def _partition_warnings(change: SendBack, target: TargetTopic, choice: SendBackSelection) -> Iterator[str]:
     """Warn about records whose partition changes, does not match their key or is a guess."""
-    name, count = target.topic.name, len(target.topic.partitions)
+    name = target.topic.name
+    count = len(target.topic.partitions)
     moved = f"{format_dead_letter_count(choice.moved[name])} will go to a different partition than before"
     if target.grown_from is not None:
         yield (

@@ -304,9 +304,11 @@ def _add_to_selection(choice: SendBackSelection, prepared: OutgoingRecord, *, wa
 
 def _count_partition_changes(choice: SendBackSelection, prepared: OutgoingRecord) -> None:
     """Update the selection's counts of records whose partition is guessed, has moved or does not match their key."""
-    target, growth = choice.targets[prepared.topic], choice.growth.get(prepared.topic)
+    target = choice.targets[prepared.topic]
+    growth = choice.growth.get(prepared.topic)
     assert target is not None
-    key, came_from = prepared.record.key, _source_partition(prepared.letter, prepared.topic)
+    key = prepared.record.key
+    came_from = _source_partition(prepared.letter, prepared.topic)
     choice.guessed[prepared.topic] += target.is_guess(key, came_from)
     if came_from is not None and not target.has_partition(came_from):
         choice.moved[prepared.topic] += 1
@@ -402,7 +404,8 @@ def _truncate_topic_name(name: str) -> str:
 
 async def _rejection_reason(target: TargetTopic, record: NewRecord, size: int) -> str | None:
     """Return why the target would reject the record's timestamp or size, or None if it would accept both."""
-    name, limit = target.topic.name, target.largest_batch or JAVA_LIMIT
+    name = target.topic.name
+    limit = target.largest_batch or JAVA_LIMIT
     if record.timestamp_ms is not None and (
         reason := target.timestamp_limits.violation(name, record.timestamp_ms, time.time_ns() // 1_000_000)
     ):
@@ -448,7 +451,8 @@ async def _source_record(
     The record has the original's timestamp if that is wanted and known. The original replaces the dead letter
     only if the dead letter lacks part of it.
     """
-    record, timestamp = dead_letter.record, dead_letter.original_timestamp if change.keeps_timestamp else None
+    record = dead_letter.record
+    timestamp = dead_letter.original_timestamp if change.keeps_timestamp else None
     if timestamp is not None:
         record = record._replace(timestamp=timestamp)
     needs_proof = (change.to is None or dead_letter.is_partial) and dead_letter.may_inherit_origin

@@ -136,7 +136,8 @@ class TrialWatch:
 
     async def _poll(self, is_return: Callable[[DeadLetter], bool]) -> bool:
         """Read the new records, and return whether the trial record is among them."""
-        log, positions = self._log, self._positions
+        log = self._log
+        positions = self._positions
         log.faults.clear()
         spans = {
             index: range(positions[index], span.stop)
@@ -171,7 +172,10 @@ class DeadLetterSender:
     def __init__(
         self, context: ApplyContext, change: SendBack, choice: SendBackSelection, journal: Journal
     ) -> None:
-        self._context, self._change, self._choice, self._journal = context, change, choice, journal
+        self._context = context
+        self._change = change
+        self._choice = choice
+        self._journal = journal
         self._tally = change.tally
         self._targets = {
             target.topic.name: (target.topic, target.largest_batch or JAVA_LIMIT)
@@ -316,7 +320,9 @@ class DeadLetterSender:
         """Send the buffered records as soon as the rate allows. Return the first one's position, or None if
         none was stored.
         """
-        batch, self._buffer, self._buffered_bytes = self._buffer, [], 0
+        batch = self._buffer
+        self._buffer = []
+        self._buffered_bytes = 0
         if batch:
             await asyncio.sleep(max(0.0, self._next_send_at - time.monotonic()))
             batch = await self._without_superseded(batch)

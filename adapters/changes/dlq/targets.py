@@ -85,7 +85,8 @@ class TargetTopic:
 
         Return None if the key must decide and the samples contradict every partitioner.
         """
-        count, name = len(self.topic.partitions), self.partitioner or self.guess
+        count = len(self.topic.partitions)
+        name = self.partitioner or self.guess
         if self.has_partition(came_from) and not self._predates_growth(key, came_from):
             return came_from
         if key is None:

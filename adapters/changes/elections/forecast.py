@@ -136,7 +136,8 @@ class ElectionForecast:
         """
         if self.is_clean:
             return 0
-        known, end = self.last_known_end, self.new_end
+        known = self.last_known_end
+        end = self.new_end
         return None if known is None or end is None or known <= end else known - end
 
     @property

@@ -46,7 +46,8 @@ def _format_candidate(candidate: Candidate) -> str:
 
 def describe_loss(forecast: ElectionForecast) -> str:
     """Return the loss of one partition with its evidence, such as `at least 30 offsets (ktui last saw …)`."""
-    lost, known = forecast.records_lost, forecast.last_known_end
+    lost = forecast.records_lost
+    known = forecast.last_known_end
     if forecast.is_clean:
         return "no committed records (the new leader was in sync)"
     if forecast.new_end is None:

@@ -241,7 +241,8 @@ async def reject_hidden_topics(
     )
     hidden = await read_from_coordinator(admin, group, request)
     if hidden:
-        code, names = ErrorCode.TOPIC_AUTHORIZATION_FAILED, ", ".join(sorted(hidden))
+        code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+        names = ", ".join(sorted(hidden))
         text = f"{undone}: you are not authorized to read its offsets on {names}. Requires Describe on topic {names}."
         raise AuthorizationError(code, error_code_name(code), text)
 

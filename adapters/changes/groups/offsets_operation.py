@@ -98,7 +98,8 @@ class OffsetsOperation(Operation[O]):
 
         def check(group: CurrentGroup) -> None:
             for key, target in self._targets(change).items():
-                before, now = seen.offsets.get(key), group.offsets.get(key)
+                before = seen.offsets.get(key)
+                now = group.offsets.get(key)
                 if now not in (before, target) and (now is not None or group.unseen is None):
                     old, new = ("none" if offset is None else f"{offset:,}" for offset in (before, now))
                     where = f"{change.group} in {format_group_partition(key)}"

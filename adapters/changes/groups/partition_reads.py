@@ -83,7 +83,8 @@ async def record_to_skip(
     admin: AdminClient, group: str, topic: TopicDescription, index: int, offset: int | None, end: int
 ) -> Record:
     """Return the record that the group would consume next. Raises RequestError if there is none."""
-    not_done, where = f"{group} was not changed", format_group_partition((topic.name, index))
+    not_done = f"{group} was not changed"
+    where = format_group_partition((topic.name, index))
     if offset is None:
         text = (
             f"{not_done}: it has no committed offset for {where}. Reset to an offset, a time or either end."

@@ -68,7 +68,8 @@ async def read_positions(
         return found
 
     stored = await read_from_coordinator(admin, group.listed, fetch)
-    offsets, inexact = {}, set()
+    offsets = {}
+    inexact = set()
     for key in stored.keys() & ends.keys():
         start, lag = stored[key]
         offsets[key] = max(start, ends[key]) if lag == 0 else start

@@ -184,7 +184,8 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
     async def apply(
         self, context: ApplyContext, plan: ChangePlan, change: AbortTransaction
     ) -> ChangeEvidence:
-        admin, producer = context.admin, change.producer
+        admin = context.admin
+        producer = change.producer
         assert producer is not None, "the change was not planned"
 
         async def send(link: Link) -> tuple[ChangeResult | None, str | None]:
@@ -260,7 +261,8 @@ async def _require_hanging(
         others = f"Open transactions start at: {offsets}" if offsets else "The partition has none"
         raise _not_hanging(change, f"no open transaction starts there. {others}")
     diagnosis = await diagnose(coordinator_links(admin.client, brokers), [entry])
-    verdict, transaction = diagnosis.verdicts.get(entry.key), diagnosis.transactions.get(entry.producer.id)
+    verdict = diagnosis.verdicts.get(entry.key)
+    transaction = diagnosis.transactions.get(entry.producer.id)
     if verdict is None or verdict.status is not TransactionStatus.HANGING:
         raise _not_hanging(change, _refusal_reason(verdict, transaction))
     return entry, transaction
@@ -287,7 +289,8 @@ async def _is_open(admin: AdminClient, change: AbortTransaction) -> bool:
 
 async def _remaining_notes(admin: AdminClient, change: AbortTransaction) -> tuple[str, ...]:
     """Return a note if the partition is still held back, or if that cannot be checked."""
-    key, name = change.topic_partition, f"{change.topic}-{change.partition}"
+    key = change.topic_partition
+    name = f"{change.topic}-{change.partition}"
     offsets = await best_effort(read_offsets(admin.client, [key]))
     if offsets is UNKNOWN or offsets.unread:
         return (f"Cannot check whether another transaction holds {name} back.",)

@@ -78,7 +78,8 @@ class AddVoterOperation(VoterOperation[AddVoter]):
         return (*add_voter_args(change), "--execute")
 
     async def plan(self, context: PlanContext, change: AddVoter) -> PlanDraft:
-        state, node = await self._read_state(context, change), change.controller
+        state = await self._read_state(context, change)
+        node = change.controller
         change = replace(change, directory_id=self._observer(state, change).directory_id)
         known = await look_up_listeners(
             context.admin,
@@ -87,7 +88,8 @@ class AddVoterOperation(VoterOperation[AddVoter]):
             is_broker=node in context.identity.brokers,
         )
         change = replace(change, listeners=tuple(self._choose_listeners(state, change, known).items()))
-        before, after = state.voter_set, state.voter_set.with_voter(node)
+        before = state.voter_set
+        after = state.voter_set.with_voter(node)
         draft = PlanDraft(
             replace(change, before=before, after=after, state=state),
             request=f"AddRaftVoter: {node}",
@@ -133,7 +135,8 @@ class AddVoterOperation(VoterOperation[AddVoter]):
 
     def _observer(self, state: QuorumState, change: AddVoter) -> QuorumReplica:
         """Return the observer to add. Raises RequestError if there is none, or if its ID already votes."""
-        node, replicas = change.controller, replicas_of(state.quorum, change.controller)
+        node = change.controller
+        replicas = replicas_of(state.quorum, change.controller)
         chosen = next((each for each in replicas if change.directory_id in (None, each.directory_id)), None)
         if chosen in state.quorum.voters:
             raise NothingToDoError(f"Nothing to change: controller {node} is already a voter.")

@@ -329,7 +329,8 @@ def _receiver(change: AlterConfig) -> str | None:
 
 def _done_text(change: AlterConfig) -> str:
     """Say what has changed, without claiming that an override existed if that is unknown."""
-    owner, unlisted = change.owner.text, ", ".join(sorted(change.unlisted_deletes))
+    owner = change.owner.text
+    unlisted = ", ".join(sorted(change.unlisted_deletes))
     known = _without_settled(replace(change, settled_keys=change.settled_keys | change.unlisted_deletes))
     doubt = f"{owner.capitalize()} has no override for {unlisted} now. It may not have had one before."
     if unlisted and not (known.sets or known.deletes):
@@ -393,7 +394,8 @@ def _configs_as_planned(
     def check(now: Mapping[str, ConfigValue]) -> None:
         if deletes and not now:
             raise unreadable_error("the configs", "the broker returned none")
-        now, owner = now or before, change.owner.text
+        now = now or before
+        owner = change.owner.text
         for key in (*change.sets, *change.deletes):
             target = normalize_config_value(change.sets[key]) if key in change.sets else None
             if _override(change, now.get(key)) not in (target, _override(change, before.get(key))):
@@ -472,7 +474,8 @@ async def _read_overrides(
     Brokers only report that a secret is set. It is assumed to have the requested value if the change was
     accepted or the key was not set before.
     """
-    current, overrides = await read_configs(admin, change.owner), dict[str, _NormalizedValue]()
+    current = await read_configs(admin, change.owner)
+    overrides = dict[str, _NormalizedValue]()
     for key in (*change.sets, *change.deletes):
         overrides[key] = _override(change, current.get(key))
         if overrides[key] and current[key].is_sensitive and (is_accepted or key in change.new_secrets):

@@ -184,7 +184,8 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         """Send one batch after another, and stop at the first that fails or cannot be verified."""
         progress = BulkProgress(plan.subject.names, self.done, _matching_args(change))
         batches = _batches(change)
-        lost, errors = None, list[AdapterError]()
+        lost = None
+        errors = list[AdapterError]()
         for batch in batches:
             try:
                 # The other batches' checks and requests have outdated this batch's checks.
@@ -244,7 +245,8 @@ def _build_evidence(
     unverified = ", ".join(name for name in names if name in progress.sent and name not in progress.done)
     confirmed = [topic for topic in change.topics if topic.owner.name in progress.done]
     settled = sum(map(_SINGLE_OPERATION.changes_nothing, confirmed))
-    done, count = len(confirmed) - settled, len(names)
+    done = len(confirmed) - settled
+    count = len(names)
     text = (
         f"Changed {count if done == count else f'{done} of {count}'} {plural(count, 'topic')}: "
         f"{describe_applied_config_change(change.topics[0])}."

@@ -149,7 +149,8 @@ class _PlanningCancelledError(Exception):
 async def _plan_placement(context: PlanContext, change: BalanceDisks) -> PlacementPlan:
     """Read the sizes of all replicas and run the planner on a thread. Protected topics stay where they are."""
     layout = await read_layout(context.admin, context.snapshot, context.target.timeout_s)
-    guard, is_over = ChangeGuard.from_config(context.target), threading.Event()
+    guard = ChangeGuard.from_config(context.target)
+    is_over = threading.Event()
 
     def report(done: float) -> None:
         if is_over.is_set():

@@ -56,14 +56,16 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
 
     def build_change(self, values: Mapping[str, Any]) -> CreateConnector:
         file = values["file"]
-        config, state = read_config(file), read_initial_state(file)
+        config = read_config(file)
+        state = read_initial_state(file)
         return CreateConnector(values["worker"], values["connector"], config, file, state)
 
     def command_args(self, change: CreateConnector) -> tuple[str, ...]:
         return ("connector", self.verb, Positional(change.connector), change.file, *change.worker.words)
 
     async def plan(self, context: PlanContext, change: CreateConnector) -> PlanDraft:
-        worker, prefix = change.worker, f"{change.connector} was not created"
+        worker = change.worker
+        prefix = f"{change.connector} was not created"
         await check_worker_cluster(worker, context.identity.cluster_id)
         await _check_name_is_free(change)
         configuration = await worker.declared_passwords(change.values)

@@ -156,7 +156,8 @@ class CreateTopicOperation(Operation[CreateTopic]):
 
     def dry_run_message(self, change: CreateTopic, answer: ChangeResult) -> str:
         """Return the message for a successful dry run, with the partition count and replication factor if known."""
-        count, factor = answer.partitions, answer.replication_factor
+        count = answer.partitions
+        factor = answer.replication_factor
         shape = (
             f" with {counted(count, 'partition')} and replication factor {factor}" if count and factor else ""
         )
@@ -240,7 +241,8 @@ def _build_evidence(
     change: CreateTopic, observed: CreationStatus, lost: str | None, waited_s: float
 ) -> ChangeEvidence:
     """Return the evidence of whether the topic was created as requested."""
-    topic, name = observed.topic, change.name
+    topic = observed.topic
+    name = change.name
     reason = observed.reason if observed.is_hidden else f"the topic did not appear within {waited_s:.0f}s"
     shape = ""
     if topic is not None:
@@ -291,7 +293,8 @@ def _request_error(change: CreateTopic, result: ChangeResult) -> RequestError:
 
 def _error_message(change: CreateTopic, result: ChangeResult) -> str | None:
     """Return a specific message for a CreateTopics error code, or None if there is none."""
-    name, detail = change.name, broker_message_suffix(result)
+    name = change.name
+    detail = broker_message_suffix(result)
     match result.code:
         case c if c in AUTHORIZATION_ERROR_CODES:
             return (

@@ -127,7 +127,8 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
     done = "changed"
 
     def build_change(self, values: Values) -> DeleteRecords:
-        (kind, until), partitions = values["until"], values["partitions"] or None
+        kind, until = values["until"]
+        partitions = values["partitions"] or None
         change = DeleteRecords(
             values["topic"], partitions=partitions, ignores_tiered_storage=bool(values.get(OVERRIDE.name))
         )
@@ -306,7 +307,8 @@ def _selected_partitions(topic: TopicDescription, change: DeleteRecords) -> list
 
 async def _read_bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDescription) -> _Bounds:
     """Fetch each partition's offset range and compute the first offset to keep."""
-    partitions, leaders = _selected_partitions(topic, change), LeaderMap([topic])
+    partitions = _selected_partitions(topic, change)
+    leaders = LeaderMap([topic])
     ranges = all_values(await admin.client.offset_ranges(partitions, leaders))
     at_time: Mapping[TopicPartition, int] = {}
     if change.time_ms is not None:
@@ -316,7 +318,8 @@ async def _read_bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDe
         )
     bounds: _Bounds = {}
     for key in sorted(ranges):
-        first, end = ranges[key].first, ranges[key].end
+        first = ranges[key].first
+        end = ranges[key].end
         if change.listed:
             cutoff = _listed_cutoff(change, key[1], end)
         else:
@@ -407,7 +410,8 @@ async def _send_to_leaders(
         missing = _NoResponse(lost or "The leader omitted the partition from its response.", was_sent=True)
         return {(topic.name, index): (response or {}).get(index, missing) for index in before}
 
-    partitions, leaders = [(topic.name, index) for index in indexes], LeaderMap([topic])
+    partitions = [(topic.name, index) for index in indexes]
+    leaders = LeaderMap([topic])
     results: Mapping[TopicPartition, DeletedRecords | _NoResponse | AdapterError]
     results = await context.admin.client.on_leaders(
         ApiKey.DELETE_RECORDS, partitions, send, leaders, retry=NO_RETRY

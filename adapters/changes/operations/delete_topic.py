@@ -108,7 +108,8 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             _known_ranges(context.admin, topic, context.target.timeout_s),
             gather_pair(read_topic_use(context, topic), reading_moves),
         )
-        overrides, (consumers, no_new_consumers) = unknown_to_none(overrides), use
+        overrides = unknown_to_none(overrides)
+        consumers, no_new_consumers = use
         definition = topic_definition(with_target_replicas(topic, moves), overrides)
         offsets = total_offset_span(topic, ranges)
         draft = PlanDraft(
@@ -196,10 +197,12 @@ async def _expecting_no_writes(
     context: PlanContext, draft: PlanDraft, topic: TopicDescription, seen: _Ranges
 ) -> PlanDraft:
     """Require that the topic holds only what the plan shows. It may grow if the plan shows that it is being written."""
-    change, impact = draft.change, draft.impact
+    change = draft.change
+    impact = draft.impact
     assert isinstance(change, DeleteTopic)
     assert impact is not None
-    now_ms, last_ms = int(time.time() * 1000), impact.last_write_ms
+    now_ms = int(time.time() * 1000)
+    last_ms = impact.last_write_ms
     # Timestamps can hide writes. Without a memory of the refusal, each new plan would be refused too.
     written = LastAttempt(context.state_folder, "written", context.identity.cluster_id, "topic", topic.name)
     may_grow = not impact.is_empty and last_ms is not None and abs(now_ms - last_ms) < _RECENT_WRITE_MS
@@ -360,7 +363,8 @@ def _build_evidence(
     change: DeleteTopic, observed: DeletionStatus, lost: str | None, waited_s: float
 ) -> ChangeEvidence:
     """Return the evidence of whether the topic was deleted, is queued for deletion or still exists."""
-    name, after = change.name, f"after {waited_s:.0f}s, {observed.reason}"
+    name = change.name
+    after = f"after {waited_s:.0f}s, {observed.reason}"
     # A queued deletion proves that the controller accepted it, even without a response.
     if observed.is_queued:
         text = f"The deletion of {name} is queued: {observed.reason}. The cluster will complete it automatically."

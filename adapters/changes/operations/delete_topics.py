@@ -105,7 +105,8 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         impacts = [draft.impact or TopicImpact(None, None) for draft in drafts]
         sizes = [impact.size_bytes for impact in impacts]
         known = [size for size in sizes if size is not None]
-        names, now = [topic.name for topic in topics], time.time()
+        names = [topic.name for topic in topics]
+        now = time.time()
         warnings = [
             (*draft.warnings, *write_warnings(impact, now))
             for draft, impact in zip(drafts, impacts, strict=True)

@@ -89,7 +89,8 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         return ("connector", self.verb, Positional(change.connector), *pairs, *deletes, *change.worker.words)
 
     async def plan(self, context: PlanContext, change: EditConnector) -> PlanDraft:
-        worker, prefix = change.worker, f"{change.connector} was not changed"
+        worker = change.worker
+        prefix = f"{change.connector} was not changed"
         await check_worker_cluster(worker, context.identity.cluster_id)
         current = await worker.configuration(change.connector)
         after = current.with_changes(change.sets, change.deletes)
@@ -109,7 +110,8 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
 
     def undo(self, change: EditConnector, target: ConnectionConfig) -> str:
         """Describe how to restore the previous values, without revealing secrets."""
-        before, steps = change.before.masked(), []
+        before = change.before.masked()
+        steps = []
         for name in (*change.sets, *change.deletes):
             if name not in before:
                 steps.append(f"delete {name}")

@@ -206,7 +206,8 @@ def offline_topics(snapshot: ClusterSnapshot, broker: int | None = None) -> list
 
 def _offline_indexes(topic: TopicDescription, change: ElectUnclean) -> list[int]:
     """Return the requested partitions that have no leader. Raises an error if one is missing or none is offline."""
-    existing, wanted = {row.index for row in topic.partitions}, frozenset(change.partitions)
+    existing = {row.index for row in topic.partitions}
+    wanted = frozenset(change.partitions)
     if missing := wanted - existing:
         text = f"{topic.name} has no partition {min(missing)}. Nothing was changed."
         raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
@@ -239,7 +240,8 @@ def _require_predictable(topic: str, offline: Sequence[OfflinePartition]) -> Non
 async def _read_leaders(admin: AdminClient, change: ElectUnclean, indexes: Collection[int]) -> dict[int, int]:
     """Return the leaders of those partitions that are known to have one, by index."""
     topic = unknown_to_none(await best_effort(require_topic(admin, change.topic, change.topic_id)))
-    wanted, rows = frozenset(indexes), () if topic is None else topic.partitions
+    wanted = frozenset(indexes)
+    rows = () if topic is None else topic.partitions
     return {row.index: row.leader for row in rows if row.index in wanted and row.leader >= 0}
 
 
@@ -278,7 +280,8 @@ def _outcome_notes(change: ElectUnclean, elected: Sequence[ElectionForecast]) ->
     """Return a note per partition with its new end and its loss, followed by the groups that need a reset."""
     notes = []
     for result in elected[:_MAX_NOTES]:
-        actual, planned = result.leader, result.partition.winner
+        actual = result.leader
+        planned = result.partition.winner
         assert actual is not None
         assert planned is not None
         surprise = "" if actual.broker == planned.broker else f" (not {planned.broker} as planned)"

@@ -231,7 +231,8 @@ class _FenceAttempts:
 
     def evidence(self) -> ChangeEvidence:
         """Return what the responses and the coordinator's latest state prove."""
-        name, epoch = self.change.transactional_id, self.current.producer_epoch
+        name = self.change.transactional_id
+        epoch = self.current.producer_epoch
         unknown = f"It is unknown whether {name} was fenced."
         if self.is_confirmed or self._is_replaced():
             done = f"Fenced {name}. It has no open transaction now."
@@ -264,7 +265,8 @@ class _FenceAttempts:
         return ChangeEvidence(self.lost or reason, False, unknown=unknown, notes=notes)
 
     def _shows_planned_abort(self) -> bool:
-        planned, current = _planned(self.change), self.current
+        planned = _planned(self.change)
+        current = self.current
         return (
             planned.state == ONGOING
             and current.state in _ABORT_STATES
@@ -273,7 +275,8 @@ class _FenceAttempts:
 
     def _is_as_planned(self) -> bool:
         """Return whether the ID is still in the planned state, or shows the abort of the planned transaction."""
-        planned, current = _planned(self.change), self.current
+        planned = _planned(self.change)
+        current = self.current
         return self._shows_planned_abort() or (
             _producer(current) == _producer(planned)
             and (current.state, current.started_at) == (planned.state, planned.started_at)
@@ -308,7 +311,8 @@ async def _find_transaction(
     admin: AdminClient, change: FenceProducer, brokers: Collection[int]
 ) -> tuple[int, Transaction]:
     """Return the broker among these that coordinates the ID, and its state. Raises AdapterError if there is none."""
-    name, prefix = change.transactional_id, f"{change.transactional_id} was not fenced"
+    name = change.transactional_id
+    prefix = f"{change.transactional_id} was not fenced"
 
     async def describe(broker: int) -> tuple[Transaction, ...] | AdapterError:
         try:

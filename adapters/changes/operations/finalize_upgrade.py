@@ -120,7 +120,8 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
 
     async def plan(self, context: PlanContext, change: FinalizeUpgrade) -> PlanDraft:
         """List the level changes and the blockers. If there is no blocker, the controller validates the change."""
-        admin, target = context.admin, context.target
+        admin = context.admin
+        target = context.target
         reader = NodeReader(admin.client, admin.controller_client, target.bootstrap_controllers)
         facts = replace(await reader.read(), snapshot=context.snapshot)
         release = parse_release(change.release_version)
@@ -195,7 +196,8 @@ def _objections(
     steps = remaining_steps(facts, release)
     if steps and steps[0] is not Step.FINALIZE_FEATURES:
         return [" ".join(_earlier_step_sentences(facts, steps[0], change))], []
-    blockers, warnings = [], []
+    blockers = []
+    warnings = []
     for finding in build_report(facts, release, format_command).findings:
         if finding.id in _VERIFIED_BY_KAFKA:
             continue

@@ -262,7 +262,8 @@ class ProduceOperation(Operation[Produce]):
         partitioner = change.partitioner if placement is None else placement.partitioner
         key_warnings = () if placement is None else tuple(placement.warnings())
         if key_warning := await _check_key_format(context, change, topic, placement):
-            change, key_warnings = replace(change, key_warning=key_warning), (key_warning, *key_warnings)
+            change = replace(change, key_warning=key_warning)
+            key_warnings = (key_warning, *key_warnings)
         leaderless = len(topic.leaderless)
         warning = (
             f"{leaderless} of {counted(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "

@@ -467,7 +467,8 @@ def _without_unchanged(
 
 async def _check_drain(context: PlanContext, change: Reassign) -> tuple[str, ...]:
     """Return a warning if a drain misses hidden topics. Raises RequestError if the change has no moves."""
-    hidden, topics = None, context.snapshot.topics
+    hidden = None
+    topics = context.snapshot.topics
     if (broker := change.drained) is not None:
         hidden = await check_hidden_replicas(context.admin, broker, lambda name: topics.get(name) is not None)
         if not change.moves and (held := await asyncio.to_thread(replicas_on, broker, topics)):
@@ -644,7 +645,8 @@ def _plan_warnings(
 
 def _kept_replicas(change: Reassign) -> dict[TopicPartition, set[int]]:
     """Return the original and target replicas of each partition whose running reassignment adds any other."""
-    before, original = change.before or {}, change.original or {}
+    before = change.before or {}
+    original = change.original or {}
     kept = {key: {*original[key], *new} for key, new in change.moves.items() if key in original}
     return {key: replicas for key, replicas in kept.items() if not replicas.issuperset(before.get(key, ()))}
 

@@ -89,17 +89,21 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
         return ("kafka-metadata-quorum.sh", "remove-controller", *voter)
 
     async def plan(self, context: PlanContext, change: RemoveVoter) -> PlanDraft:
-        state, node = await self._read_state(context, change), change.controller
+        state = await self._read_state(context, change)
+        node = change.controller
         voter = self._voter(state, change)
-        before, after = state.voter_set, state.voter_set.without(node)
+        before = state.voter_set
+        after = state.voter_set.without(node)
         change = RemoveVoter(
             node, voter.directory_id, tuple(state.listeners.get(node, {}).items()), before, after
         )
         if replacement_of(state.quorum, voter) is None:
-            undo, next_step = format_ktui_command(add_voter_args(change), context.target), ""
+            undo = format_ktui_command(add_voter_args(change), context.target)
+            next_step = ""
         else:
             add = format_ktui_command(("quorum", "add", str(node), "--execute"), context.target)
-            undo, next_step = "The old disk cannot vote again.", f"To make its new disk a voter, run: {add}"
+            undo = "The old disk cannot vote again."
+            next_step = f"To make its new disk a voter, run: {add}"
         remaining = {address for other in after.live for address in state.listeners.get(other, {}).values()}
         draft = PlanDraft(
             replace(change, next_step=next_step, state=state),

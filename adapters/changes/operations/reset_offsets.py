@@ -97,7 +97,8 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     intro = "The group must have no active members. You can review the new offsets before they are committed."
 
     def build_change(self, values: Values) -> ResetOffsets:
-        (kind, value), only = values["aim"], values["only"]
+        kind, value = values["aim"]
+        only = values["only"]
         aim = ResetTarget(kind.replace("_", "-"))
         if aim is ResetTarget.FILE:
             return ResetOffsets(values["group"], aim, file=value)  # The file names the partitions.
@@ -377,9 +378,11 @@ async def _compute_target_offsets(
     state: CurrentGroup,
 ) -> _TargetOffsets:
     """Compute the new offset of each partition, clamped to the partition's valid range."""
-    client, leaders = admin.client, LeaderMap(topics.values())
+    client = admin.client
+    leaders = LeaderMap(topics.values())
     ranges = all_values(await client.offset_ranges(keys, leaders))
-    first, end = {key: ranges[key].first for key in keys}, {key: ranges[key].end for key in keys}
+    first = {key: ranges[key].first for key in keys}
+    end = {key: ranges[key].end for key in keys}
     offsets, warnings = await _current_offsets(admin, change, state, end)
     if change.aim is ResetTarget.SHIFT:
         warnings += _check_shift(state, keys, offsets)
@@ -503,7 +506,8 @@ def _plan_lines(
     for move in moves[:_MAX_PLAN_LINES]:
         before = "none" if move.before is None else f"{move.before:,}"
         key = (move.topic, move.index)
-        lag, record = ends[key] - move.after, next_records.get(key)
+        lag = ends[key] - move.after
+        record = next_records.get(key)
         suffix = "" if record is None else f"   next: {record}"
         yield f"{move.topic} {move.index}   {before} → {move.after:,}   new lag {lag:,}{suffix}"
     if len(moves) > _MAX_PLAN_LINES:

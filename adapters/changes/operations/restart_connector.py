@@ -48,7 +48,8 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
         separately.
         """
         context.report_sent(plan)
-        worker, name = change.worker, change.connector
+        worker = change.worker
+        name = change.connector
         method, action = self.request
         response, lost = await context.await_response(worker.send(method, name, action))
         if response is not None or lost is not None:

@@ -80,7 +80,8 @@ class RestorePlanner:
 
     async def plan(self) -> PlanDraft:
         """Inspect the cluster and draft the restore."""
-        change, backup = self._change, self._backup
+        change = self._change
+        backup = self._backup
         if backup.trailer.gaps and not change.allows_gaps:
             self._refuse("The backup is incomplete. To restore the records that it has, use --allow-gaps.")
         if backup.stats.has_schema_ids:
@@ -106,7 +107,8 @@ class RestorePlanner:
         if is_internal_name(topic.name):  # The guards refuse it, and no remedy applies.
             return RestoreTarget(None, topic.id)
         self._warnings += doubt_warnings(topic)
-        change, state = self._change, await read_topic_state(self._context.admin, topic)
+        change = self._change
+        state = await read_topic_state(self._context.admin, topic)
         if reason := unusable_reason(state, len(self._header.partitions)):
             self._refuse(reason)
             return RestoreTarget(None, topic.id)
@@ -123,7 +125,8 @@ class RestorePlanner:
         return RestoreTarget(None, topic.id)
 
     async def _plan_new_topic(self) -> RestoreTarget:
-        change, source = self._change, self._header.effective_configs
+        change = self._change
+        source = self._header.effective_configs
         defaults = unknown_to_none(await best_effort(read_new_topic_defaults(self._context))) or {}
         if not defaults:
             self._warnings.append(
@@ -203,7 +206,8 @@ class RestorePlanner:
         draft = await _CREATE.plan(self._context, create)
         self._warnings += draft.warnings
         assert draft.impact is not None
-        factor, min_isr = draft.impact.replication_factor, draft.impact.min_isr
+        factor = draft.impact.replication_factor
+        min_isr = draft.impact.min_isr
         if factor and min_isr and min_isr > factor and min_isr_strictness([self._context.identity.release]):
             self._refuse(
                 f"Kafka would reject every write. Restore with --config min.insync.replicas={factor}."
@@ -216,7 +220,8 @@ class RestorePlanner:
             (self._refuse if finding.is_blocking else self._warnings.append)(message)
 
     async def _check_groups(self) -> None:
-        admin, topic = self._context.admin, self._change.topic
+        admin = self._context.admin
+        topic = self._change.topic
         for name in self._change.selected_groups:
             try:
                 group = await require_inactive_group(admin, name)
@@ -231,11 +236,13 @@ class RestorePlanner:
         self._refusals.append(GuardRefusal(GuardName.RESTORE, reason))
 
     def _backup_facts(self) -> Iterator[str]:
-        header, backup = self._header, self._backup
+        header = self._header
+        backup = self._backup
         is_local = header.cluster_id == self._context.identity.cluster_id
         cluster = "this cluster" if is_local else f"cluster {header.cluster_id or '(no ID)'}"
         yield f"Backup    {header.topic} on {cluster}, {format_timestamp_ms(header.created_ms // 1000 * 1000, UTC)}"
-        size, partitions = format_size(sum(backup.stats.partition_bytes)), len(header.partitions)
+        size = format_size(sum(backup.stats.partition_bytes))
+        partitions = len(header.partitions)
         yield f"Records   {backup.record_count:,} in {counted(partitions, 'partition')}, {size}, verified"
 
     def _target_facts(self, target: RestoreTarget) -> Iterator[str]:
@@ -249,7 +256,8 @@ class RestorePlanner:
             yield f"Config    {key}={value}" + (f", then {LOG_APPEND_TIME}" if is_temporary else "")
 
     def _group_facts(self) -> Iterator[str]:
-        selected, groups = self._change.selected_groups, self._header.groups
+        selected = self._change.selected_groups
+        groups = self._header.groups
         for name in selected:
             yield f"Group     {name}, {counted(len(groups[name]), 'partition')}"
         if skipped := [name for name in groups if name not in selected]:

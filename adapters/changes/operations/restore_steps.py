@@ -110,7 +110,8 @@ class RestoreRun:
 
     async def _fill(self, state: TopicState) -> ChangeEvidence:
         """Write the records and, only if all were acknowledged and none was lost, finish the topic and groups."""
-        context, total = self._context, counted(self._backup.record_count, "record")
+        context = self._context
+        total = counted(self._backup.record_count, "record")
         upload = Upload(self._backup, state.topic, state.configs, [offsets.end for offsets in state.ranges])
         retry_s = FAILOVER_TIMEOUTS * context.timeout_s
         producer = Producer(context.admin.client, timeout_s=context.timeout_s, retry_s=retry_s)
@@ -158,7 +159,8 @@ class RestoreRun:
 
         Produce requests name the topic, so a new topic of the same name acknowledges them too.
         """
-        admin, timeout_s = self._context.admin, self._context.timeout_s
+        admin = self._context.admin
+        timeout_s = self._context.timeout_s
         topic = await best_effort(admin.topic(self._name), within_s=timeout_s)
         if topic is UNKNOWN:
             return None
@@ -181,7 +183,8 @@ class RestoreRun:
             return [
                 f"Could not check whether {self._name} lost records or had another producer during the restore."
             ]
-        notes, start = [], sum(offsets.end for offsets in before.ranges)
+        notes = []
+        start = sum(offsets.end for offsets in before.ranges)
         if (foreign := sum(offsets.end for offsets in after) - start - upload.written) > 0:
             notes.append(
                 f"Another producer wrote up to {counted(foreign, 'record')} to {self._name} during the "
@@ -212,7 +215,8 @@ class RestoreRun:
 
     async def _restore_groups(self, upload: Upload) -> tuple[int, list[str]]:
         """Commit the translated offsets. Return the number of restored groups, and a message for each other."""
-        groups, failures = self._change.selected_groups, []
+        groups = self._change.selected_groups
+        failures = []
         for group in groups:
             stored = self._backup.header.groups[group]
             offsets = {(self._name, index): upload.translate(index, old) for index, old in stored.items()}

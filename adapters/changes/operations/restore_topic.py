@@ -105,7 +105,8 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
     def parameters(self, plan: ChangePlan, change: RestoreTopic) -> Mapping[str, object]:
         assert change.backup is not None
         assert change.target is not None
-        header, create = change.backup.header, change.target.create
+        header = change.backup.header
+        create = change.target.create
         return {
             "file": str(change.file.absolute()),
             "sha256": change.backup.sha256,

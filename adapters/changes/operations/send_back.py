@@ -479,7 +479,8 @@ def _all_sent_evidence(change: SendBack, notes: tuple[str, ...]) -> ChangeEviden
 
 def _build_evidence(change: SendBack, sender: DeadLetterSender) -> ChangeEvidence:
     """Return the evidence for a run that ended without an error, explaining any dead letters that were not sent."""
-    tally, notes = change.tally, tuple(sender.notes)
+    tally = change.tally
+    notes = tuple(sender.notes)
     sent = f"{_sent_summary(change, sender.due)}."
     if tally.came_back:
         causes = ", ".join(cause.id for cause in tally.came_back)

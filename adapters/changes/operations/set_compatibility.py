@@ -134,7 +134,8 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         )
 
     def preconditions(self, change: SetCompatibility) -> Preconditions:
-        read, not_done = partial(call_registry, change.read_current_level), f"{change.text} was not changed"
+        read = partial(call_registry, change.read_current_level)
+        not_done = f"{change.text} was not changed"
         yield unchanged("compatibility level", change.before, lambda _: read(), not_done)
 
     async def apply(

@@ -192,7 +192,8 @@ def describe_level(level: str) -> str:
 
 def _check_current_level(levels: Mapping[str, str], change: SetLogLevel) -> None:
     """Raise RequestError if the logger does not exist, and NothingToDoError if its level needs no change."""
-    current, subject = levels.get(change.logger), f"{change.logger} on broker {change.broker}"
+    current = levels.get(change.logger)
+    subject = f"{change.logger} on broker {change.broker}"
     if change.only_from is not None and current != change.only_from:
         raise NothingToDoError(
             f"Left {subject} at {current or 'its default'}: the level was changed or the broker has restarted."

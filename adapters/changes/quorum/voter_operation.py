@@ -158,7 +158,9 @@ class _VoterProgress:
     """
 
     def __init__(self, admin: AdminClient, change: VoterChange, leaves_voter: bool) -> None:
-        self._admin, self._change, self._leaves_voter = admin, change, leaves_voter
+        self._admin = admin
+        self._change = change
+        self._leaves_voter = leaves_voter
         self._log_ends: dict[int, int] = {}
         """The leader's log end offset when it first listed the new voters, by leader epoch."""
         self.was_listed = False

@@ -61,7 +61,8 @@ async def confirm_live_voters(admin: AdminClient, response: QuorumResponse) -> Q
     A voter that has just died still looks caught up, and relying on it could cost the quorum its majority.
     """
     clock = asyncio.get_running_loop().time
-    started_at, elapsed_s = clock(), 0.0
+    started_at = clock()
+    elapsed_s = 0.0
     while True:
         quorum = response.quorum
         caught_up = controller_quorum(ClusterSnapshot(quorum=quorum)).able

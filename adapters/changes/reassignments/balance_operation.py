@@ -101,7 +101,8 @@ def estimate_seconds(moves: Sequence[Move], throttle: int | None) -> float | Non
     """
     if throttle is None or copied_bytes(moves) is None:
         return None
-    received, sent = Counter[int](), Counter[int]()
+    received = Counter[int]()
+    sent = Counter[int]()
     for move in moves:
         received.update(dict.fromkeys(move.added, move.size or 0))
         sent[move.before[0]] += move.moved_bytes or 0  # New replicas fetch from the leader.

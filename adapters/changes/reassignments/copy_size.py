@@ -59,7 +59,8 @@ def describe_copy_size(
 
     `stored` holds the bytes per broker.
     """
-    gained, lost = Counter[int](), Counter[int]()
+    gained = Counter[int]()
+    lost = Counter[int]()
     for (topic, index), new in copying_moves(now, moves).items():
         size = partition_size((topic, index), now[topic, index], disks)
         if size is None:

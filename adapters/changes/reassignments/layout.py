@@ -84,7 +84,8 @@ def build_layout(
         if not topic.is_deleting
         for entry in _topic_partitions(topic, reports, running)
     ]
-    arriving, leaving = Counter[int](), Counter[int]()
+    arriving = Counter[int]()
+    leaving = Counter[int]()
     for entry in partitions:
         if (move := running.get(entry.partition)) is not None:
             name, index = entry.partition
@@ -105,11 +106,14 @@ def _topic_partitions(
     topic: Topic, reports: Mapping[int, LogDirs], running: RunningReassignments
 ) -> Iterator[PartitionLayout]:
     """Yield a topic's partitions, except those whose replicas the server does not report."""
-    name, table = topic.name, topic.table
+    name = topic.name
+    table = topic.table
     columns = column(table, Column.LEADER), column(table, Column.REPLICAS), column(table, Column.ISR)
     for index, leader, replica_set, isr_set in zip(count(), *columns):
-        replicas, isr = lookup_replicas(replica_set), lookup_replicas(isr_set)
-        size, state = None, PartitionState.HEALTHY
+        replicas = lookup_replicas(replica_set)
+        isr = lookup_replicas(isr_set)
+        size = None
+        state = PartitionState.HEALTHY
         for broker in replicas:
             if (report := reports.get(broker)) is None:
                 continue

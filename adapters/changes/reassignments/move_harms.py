@@ -127,11 +127,13 @@ async def stopped_write_harms(
 
     `unclean_cancellation.py` covers those that would keep no in-sync replica.
     """
-    weakened, originals = weakened_partitions(moves, partitions), original_replicas(moves)
+    weakened = weakened_partitions(moves, partitions)
+    originals = original_replicas(moves)
     min_isrs = await read_min_isrs(admin, {topic for topic, _ in weakened})
 
     def stops(key: TopicPartition) -> bool:
-        row, min_isr = partitions[key], min_isrs[key[0]]
+        row = partitions[key]
+        min_isr = min_isrs[key[0]]
         needed_now = min_isr if is_strict else min(min_isr, len(row.replicas))
         needed_after = min_isr if is_strict else min(min_isr, len(originals[key]))
         return (

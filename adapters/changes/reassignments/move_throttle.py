@@ -90,7 +90,8 @@ class ReassignmentThrottle:
         """
         # If the running reassignments are unknown, all previous rates are restored at the end.
         running = unknown_to_none(await best_effort(fetch_reassignments(self._admin, self._timeout_s))) or {}
-        self._found_running, self._written = frozenset(running), dict.fromkeys(RATE_CONFIGS, (str(rate),))
+        self._found_running = frozenset(running)
+        self._written = dict.fromkeys(RATE_CONFIGS, (str(rate),))
         self._busy = await brokers_of_throttled_moves(self._admin, running)
         involved = {broker for key, new in self._moves.items() for broker in (*self._now[key], *new)}
         up = (await self._admin.identity()).brokers

@@ -117,7 +117,8 @@ def _parse_entry(row: object) -> tuple[TopicPartition, Replicas]:
     """Return the partition and replicas of one JSON entry. Raises ValueError if the entry is invalid."""
     if not isinstance(row, dict):
         raise ValueError("expected an object with topic, partition and replicas")
-    topic, brokers = row.get("topic"), row.get("replicas")
+    topic = row.get("topic")
+    brokers = row.get("replicas")
     if not isinstance(topic, str) or not topic:
         raise ValueError("topic is missing or is not a string")
     partition = _parse_whole_number(row.get("partition"), "partition")

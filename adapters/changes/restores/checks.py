@@ -68,7 +68,8 @@ def _check_retention_time(
     Kafka expires a segment by its newest timestamp. On the source, that may be a transaction marker's, which
     keeps much older records alive. The target gets no markers, and has other segment boundaries.
     """
-    limit, stats = retention_limit(configs, "retention.ms"), backup.stats
+    limit = retention_limit(configs, "retention.ms")
+    stats = backup.stats
     if limit is None or stats.oldest_ms is None or stats.oldest_ms >= now_ms - limit:
         yield from _check_lower_retention(backup, "retention.ms", limit)
         return
@@ -81,7 +82,8 @@ def _check_retention_time(
 
 def _check_growth(backup: VerifiedBackup, configs: Mapping[str, str]) -> Iterator[Finding]:
     """Suggest a codec if the records were much smaller on the source, but only one that every record fits with."""
-    source_codec, source_bytes = backup.trailer.source_compression, sum(backup.trailer.source_bytes)
+    source_codec = backup.trailer.source_compression
+    source_bytes = sum(backup.trailer.source_bytes)
     if source_codec == "uncompressed" or configs.get("compression.type", "producer") != "producer":
         return
     if sum(backup.stats.partition_bytes) <= 2 * source_bytes:
@@ -137,11 +139,9 @@ def _check_compaction(
 def _check_timestamps(backup: VerifiedBackup, configs: Mapping[str, str], now_ms: int) -> Iterator[Finding]:
     if configs.get(TIMESTAMP_TYPE) == LOG_APPEND_TIME:
         yield Finding(f"{LOG_APPEND_TIME} would replace the timestamps.", f"{TIMESTAMP_TYPE}={CREATE_TIME}")
-    limits, oldest, newest = (
-        TimestampLimits.from_configs(configs),
-        backup.stats.oldest_ms,
-        backup.stats.newest_ms,
-    )
+    limits = TimestampLimits.from_configs(configs)
+    oldest = backup.stats.oldest_ms
+    newest = backup.stats.newest_ms
     if oldest is None or newest is None:
         return
     for limit, distance_ms in ((limits.before, now_ms - oldest), (limits.after, newest - now_ms)):

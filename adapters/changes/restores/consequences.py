@@ -39,7 +39,8 @@ def offset_warnings(backup: VerifiedBackup, topic: str, ends: Sequence[int]) -> 
 def skipped_group_warnings(change: RestoreTopic, current: TopicGroups, ends: Sequence[int]) -> Iterator[str]:
     """Say where the groups that are not restored will continue. `current` has the offsets on the target."""
     assert change.backup is not None
-    selected, topic = set(change.selected_groups), change.topic
+    selected = set(change.selected_groups)
+    topic = change.topic
     kept = {name: offsets for name, offsets in sorted(current.offsets.items()) if name not in selected}
     ahead = [name for name, offsets in kept.items() if _is_ahead(offsets, ends)]
     if not_ahead := [name for name in kept if name not in ahead]:
@@ -65,7 +66,8 @@ def restored_group_warnings(
 ) -> Iterator[str]:
     """Say which of a restored group's `current` offsets on the target are replaced, and which are kept."""
     assert change.backup is not None
-    stored, topic = change.backup.header.groups[name], change.topic
+    stored = change.backup.header.groups[name]
+    topic = change.topic
     kept = {index: offset for index, offset in current.items() if index not in stored}
     if replaced := current.keys() - kept.keys():
         where = _partition_names(topic, replaced) if kept else topic

@@ -19,7 +19,8 @@ if TYPE_CHECKING:
     from ktui.adapters.backups.verification import VerifiedBackup
 
 TIMESTAMP_TYPE: Final = "message.timestamp.type"
-CREATE_TIME, LOG_APPEND_TIME = "CreateTime", "LogAppendTime"
+CREATE_TIME = "CreateTime"
+LOG_APPEND_TIME = "LogAppendTime"
 RETRY_ADVICE: Final = (
     "Check that no other producer has written to the topic, then delete it and restore again."
 )

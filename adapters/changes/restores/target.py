@@ -47,7 +47,8 @@ async def read_topic_state(admin: AdminClient, topic: TopicDescription) -> Topic
 
 def unusable_reason(state: TopicState, partitions: int) -> str | None:
     """Return why an existing topic cannot take a backup with this many partitions, or None if it can."""
-    name, remedy = state.topic.name, "Restore under another name (--as), or delete the topic first."
+    name = state.topic.name
+    remedy = "Restore under another name (--as), or delete the topic first."
     if any(offsets.first < offsets.end for offsets in state.ranges):
         return f"Topic {name} already exists and is not empty. {remedy}"
     if len(state.ranges) != partitions:
@@ -59,7 +60,8 @@ def unusable_reason(state: TopicState, partitions: int) -> str | None:
 async def find_conflicts(change: RestoreTopic, configs: Mapping[str, str]) -> list[Finding]:
     """Check the backup against a target's effective configs, as of now."""
     assert change.backup is not None
-    now_ms, is_explicit = time.time_ns() // 1_000_000, bool(topic_settings(change.configs).is_compacted)
+    now_ms = time.time_ns() // 1_000_000
+    is_explicit = bool(topic_settings(change.configs).is_compacted)
     return await asyncio.to_thread(
         check_target,
         change.backup,
@@ -72,7 +74,8 @@ async def find_conflicts(change: RestoreTopic, configs: Mapping[str, str]) -> li
 
 async def require_inactive_group(admin: AdminClient, name: str) -> CurrentGroup:
     """Describe a group, which may be new. Raises RequestError if its offsets cannot be committed."""
-    group, prefix = await fetch_group_or_new(admin, name), f"Cannot restore group {name}"
+    group = await fetch_group_or_new(admin, name)
+    prefix = f"Cannot restore group {name}"
     reject_share_group(group, prefix)
     reject_active_group(group, prefix)
     return group

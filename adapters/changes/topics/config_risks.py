@@ -45,7 +45,8 @@ def _limit(text: str | None) -> Decimal | None:
 
 
 def _lowered(old: str | None, new: str | None) -> bool:
-    before, after = _limit(old), _limit(new)
+    before = _limit(old)
+    after = _limit(new)
     return after is None or (after.is_finite() and (before is None or after < before))
 
 

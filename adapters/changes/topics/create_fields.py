@@ -85,7 +85,8 @@ def cluster_field_errors(snapshot: ClusterSnapshot, topic: CreateTopic) -> Itera
         yield "name", collision
     if not snapshot.brokers_loaded:
         return
-    factor, min_isr = topic.replication_factor or 0, topic.configs.get(MIN_ISR, "")
+    factor = topic.replication_factor or 0
+    min_isr = topic.configs.get(MIN_ISR, "")
     up = sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
     if factor > up + len(fenced_brokers(snapshot)):
         yield "replication_factor", f"only {up} {'broker is' if up == 1 else 'brokers are'} up"

@@ -60,7 +60,8 @@ def _layout_differences(
 ) -> Iterator[Difference]:
     """Compare the layout. A partition that is being reassigned lists its old and new replicas together."""
     rows = sorted(topic.partitions if topic else (), key=lambda row: row.index)
-    factors, targets = set[int](), []
+    factors = set[int]()
+    targets = []
     for row in rows:
         move = None if moves is UNKNOWN else moves.get(row.index)
         targets.append(tuple(one for one in row.replicas if not (move and one in move.removing)))

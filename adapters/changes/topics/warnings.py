@@ -75,7 +75,8 @@ def _availability_warnings(
     cordoned: Collection[int],
 ) -> Iterator[str]:
     """Yield warnings about brokers that cannot take the topic's replicas, or cannot keep them in sync."""
-    assigned, usable = replica_brokers(spec.assignment or ()), len(set(live).difference(cordoned))
+    assigned = replica_brokers(spec.assignment or ())
+    usable = len(set(live).difference(cordoned))
     if closed := sorted(assigned.intersection(cordoned)):
         yield f"Kafka will reject the replica assignment: {brokers_with_verb(closed)} cordoned."
     if down := sorted(assigned.difference(live)):

@@ -150,7 +150,8 @@ class CredentialsOperation(Operation[C]):
         self, context: ApplyContext, change: C, sent: Collection[str], lost: Collection[str]
     ) -> bool:
         """Read the credentials back until they match the change, and return whether that proves it was applied."""
-        expected, before = self.expected_iterations(change, sent), change.before or {}
+        expected = self.expected_iterations(change, sent)
+        before = change.before or {}
         if any(expected.get(name) == before.get(name) for name in lost):
             return False  # The credentials look the same with and without the change.
 

@@ -120,13 +120,17 @@ class BatchBuilder:
         The batch stays uncompressed if that is smaller. This can take seconds, so call it in a thread.
         """
         assert not self.is_compressed
-        codec, records = GZIP, compress(GZIP, self._records)
+        codec = GZIP
+        records = compress(GZIP, self._records)
         if limit is not None and BATCH_HEADER_BYTES + len(records) > limit:
             smaller = compress(ZSTD, self._records)
             if BATCH_HEADER_BYTES + len(smaller) <= limit:
-                codec, records = ZSTD, smaller
+                codec = ZSTD
+                records = smaller
         if len(records) < len(self._records):
-            self.codec, self._records, self.is_compressed = codec, bytearray(records), True
+            self.codec = codec
+            self._records = bytearray(records)
+            self.is_compressed = True
             self.size = BATCH_HEADER_BYTES + len(records)
 
     def build(self, producer: ProducerId, sequence: int, *, is_transactional: bool) -> bytes:

@@ -115,7 +115,8 @@ def _legacy_payload(data: bytes, batch: RecordBatch) -> memoryview:
     value_at = batch.start + _LEGACY_KEY_AT + (8 if batch.magic else 0)
     for _ in range(2):
         length = max(0, int.from_bytes(data[value_at : value_at + 4], "big", signed=True))
-        start, value_at = value_at + 4, value_at + 4 + length
+        start = value_at + 4
+        value_at = value_at + 4 + length
     return memoryview(data)[start : min(value_at, batch.end)]
 
 
@@ -222,7 +223,8 @@ def _has_later_schema_key(content: bytes, start: int, end: int) -> bool:
     """
     search_from = start
     while found := _ID_START.search(content, search_from, end):
-        at, search_from = found.start(), found.start() + _SEARCH_WINDOW_BYTES
+        at = found.start()
+        search_from = found.start() + _SEARCH_WINDOW_BYTES
         if _LATER_SCHEMA_KEY.search(content, max(start, at - _MAX_BYTES_BEFORE_ID), min(search_from, end)):
             return True
     return False
@@ -293,7 +295,8 @@ def _read_varint(content: bytes, at: int) -> tuple[int, int]:
     value = shift = 0
     while (byte := content[at]) & 0x80:
         value |= (byte & 0x7F) << shift
-        at, shift = at + 1, shift + 7
+        at = at + 1
+        shift = shift + 7
     value |= byte << shift
     return value >> 1 ^ -(value & 1), at + 1
 

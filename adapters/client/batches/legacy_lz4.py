@@ -38,7 +38,8 @@ def xxh32(data: bytes | bytearray) -> int:
     ('0x2cc5d05', '0x550d7456', '0x9738f19b')
     """
     prime1, prime2, prime3, prime4, prime5 = _PRIMES
-    state, aligned = prime5 + len(data), len(data) & ~3
+    state = prime5 + len(data)
+    aligned = len(data) & ~3
     for at in range(0, aligned, 4):
         state = (
             _rotate_left(state + int.from_bytes(data[at : at + 4], "little") * prime3, 17) * prime4 & _MASK

@@ -124,7 +124,8 @@ def _parse_legacy_message(data: bytes, start: int, end: int) -> RecordBatch:
     On a broker's disk, a wrapper message has the offset of its last inner message in both formats.
     """
     (offset,) = struct.unpack_from(">q", data, start)
-    magic, attributes = data[start + _MAGIC_AT], data[start + _ATTRIBUTES_AT]
+    magic = data[start + _MAGIC_AT]
+    attributes = data[start + _ATTRIBUTES_AT]
     return RecordBatch(
         start=start,
         end=end,

@@ -91,7 +91,8 @@ def read_batches(
             break
         if (real_end := _end_by_checksum(data, position, end)) is not None:
             is_magic_wrong = real_end == _claimed_end(data, position, end)
-            kinds[position], position = DamageKind.HEADER if is_magic_wrong else DamageKind.LENGTH, real_end
+            kinds[position] = DamageKind.HEADER if is_magic_wrong else DamageKind.LENGTH
+            position = real_end
             continue
         kind = _diagnose(data, position, end)
         if kind is DamageKind.LENGTH and not is_whole:
@@ -99,7 +100,8 @@ def read_batches(
         resumed = _resume_position(data, position, end, batches[-1].last_offset if batches else 0, limit)
         if kind is DamageKind.CHECKSUM and _has_invalid_header(data, position, resumed):
             kind = DamageKind.HEADER
-        kinds[position], position = kind, resumed
+        kinds[position] = kind
+        position = resumed
     ordered = _in_order(batches, offset, limit)
     is_damaged = kinds or len(ordered) < len(batches)
     damage = list(ranges_between(ordered, start, position, offset, kinds)) if is_damaged else []
@@ -108,7 +110,9 @@ def read_batches(
 
 def _intact_run(data: bytes, position: int, end: int) -> Iterator[RecordBatch]:
     """Yield consecutive batches, up to the first that is unfinished or fails its checksum."""
-    view, unpack, prefix_bytes = memoryview(data), _HEADER.unpack_from, _PREFIX.size
+    view = memoryview(data)
+    unpack = _HEADER.unpack_from
+    prefix_bytes = _PREFIX.size
     while end - position >= _MIN_LEGACY_BYTES:
         if data[position + _MAGIC_AT] != _MAGIC or end - position < HEADER_BYTES:
             if (message := _legacy_message(data, position, end)) is None:
@@ -202,13 +206,16 @@ def _end_by_checksum(data: bytes, position: int, end: int) -> int | None:
         return None
     base, _, _, _, crc, _, delta, *_ = _HEADER.unpack_from(data, position)
     next_base = ((base + delta + 1) % _NO_END).to_bytes(8, "big")
-    checked, running, after = position + _CHECKED_FROM, 0, position + HEADER_BYTES - 1
+    checked = position + _CHECKED_FROM
+    running = 0
+    after = position + HEADER_BYTES - 1
     # Most responses end in an unfinished batch without any candidate, and Python searches backwards faster.
     search_end = data.rfind(next_base, after + 1, end) + len(next_base)
     for _ in range(_MAX_CANDIDATES):
         found = data.find(next_base, after + 1, search_end)
         after = end if found < 0 else found
-        checked, running = after, crc32c(memoryview(data)[checked:after], running)
+        running = crc32c(memoryview(data)[checked:after], running)
+        checked = after
         if running == crc:
             return after
         if found < 0:
@@ -276,6 +283,7 @@ def ranges_between(
         if batch.start > position:
             kind = kinds.get(position, DamageKind.OFFSET)
             yield DamagedRange(position, batch.start, min(offset, batch.base_offset), batch.base_offset, kind)
-        position, offset = batch.end, batch.last_offset + 1
+        position = batch.end
+        offset = batch.last_offset + 1
     if position < end:
         yield DamagedRange(position, end, offset, None, kinds.get(position, DamageKind.OFFSET))

@@ -32,13 +32,15 @@ class Difference(Flag):
 
 def topic_difference(view: BrokerView, other: BrokerView, name: str) -> Difference:
     """Compare two views of a topic. Its leader epochs and its partition count never decrease."""
-    mine, theirs = view.topics.get(name), other.topics.get(name)
+    mine = view.topics.get(name)
+    theirs = other.topics.get(name)
     if mine is None or theirs is None:
         is_contradicted = (mine or theirs) is not None and (view.lacks(name) or other.lacks(name))
         return Difference.UNORDERED if is_contradicted else Difference.NONE
     if mine.id and theirs.id and mine.id != theirs.id:
         return Difference.UNORDERED
-    epochs, other_epochs = column(mine.table, Column.LEADER_EPOCH), column(theirs.table, Column.LEADER_EPOCH)
+    epochs = column(mine.table, Column.LEADER_EPOCH)
+    other_epochs = column(theirs.table, Column.LEADER_EPOCH)
     difference = Difference.NONE
     if epochs != other_epochs:
         for own, their in {(len(epochs), len(other_epochs)), *zip(epochs, other_epochs, strict=False)}:
@@ -91,7 +93,8 @@ class Comparison:
         return {key: doubt for key, doubt in doubts.items() if doubt is not None}
 
     def _topic_doubt(self, name: str, required: Collection[Address]) -> Doubt | None:
-        topic, objectors = self.best.topics.get(name), self.dissenting
+        topic = self.best.topics.get(name)
+        objectors = self.dissenting
         if topic is not None and topic.id is None:  # A replica that looks stale may have a recreated topic.
             objectors = [*objectors, *(view for view in self.behind if view.address in required)]
         if others := [view for view in objectors if topic_difference(view, self.best, name)]:
@@ -113,7 +116,8 @@ class Comparison:
 
     def _general_doubt(self, silent: Collection[Address], required: Collection[Address]) -> Doubt | None:
         live = self.best.brokers
-        addresses, senders = set(live.values()), _senders(self.current)
+        addresses = set(live.values())
+        senders = _senders(self.current)
         if not live:
             return Doubt(Verdict.UNCONFIRMED, f"{name_senders(self.agreeing)} may still be starting")
         if len(addresses) == 1 or addresses <= senders:
@@ -130,7 +134,8 @@ class Comparison:
 
     def _is_behind(self, group: Sequence[BrokerView], others: Sequence[BrokerView]) -> bool:
         """Return whether one set of equal views is older than another. The first evidence that orders them decides."""
-        view, other = group[0], others[0]
+        view = group[0]
+        other = others[0]
         with_ids = without_ids = Difference.NONE
         for name, topic in view.topics.items():
             if topic.id:
@@ -153,7 +158,8 @@ class Comparison:
 
         A broker that is cut off never learns that the controller has dropped it.
         """
-        own, their = self._brokers_with_list_of(view), self._brokers_with_list_of(other)
+        own = self._brokers_with_list_of(view)
+        their = self._brokers_with_list_of(other)
         is_recognized = not their.isdisjoint(view.brokers) if their else bool(own)
         return is_recognized and own.isdisjoint(other.brokers)
 

@@ -73,7 +73,8 @@ class MetadataCheck:
         `on_first` gets the usual broker's view as soon as it arrives, for work that can be repeated.
         """
         initial = comparison = await self._first_round(on_first)
-        first, self._turn = initial.views[0], None
+        first = initial.views[0]
+        self._turn = None
         for pause_s in _PAUSES_S:
             if self._is_settled(comparison):
                 break
@@ -149,7 +150,8 @@ class MetadataCheck:
 
     def _choose(self, brokers: Mapping[int, Address], contacted: Collection[Address | None]) -> list[Address]:
         """Return the witnesses to ask in addition. A stale broker is included only to see if it has caught up."""
-        addresses, stale = dict.fromkeys(brokers[id] for id in sorted(brokers)), self._stale.behind
+        addresses = dict.fromkeys(brokers[id] for id in sorted(brokers))
+        stale = self._stale.behind
         if len(addresses) == 1 or not self._has_witnesses:
             return []
         others = [

@@ -62,7 +62,8 @@ class WitnessRound:
 
         The wait is shorter once `needed` brokers have responded.
         """
-        network, started_at = self._network, asyncio.get_running_loop().time()
+        network = self._network
+        started_at = asyncio.get_running_loop().time()
 
         def deadline() -> float:
             # A broker that serves other requests is busy, not hung.

@@ -158,13 +158,15 @@ class PreferredEndpoints:
 
     def _candidates(self) -> list[Endpoint]:
         """Return the endpoints in the order to try: two known brokers, the bootstrap servers, then the rest."""
-        known, avoided = list(self._known()), self.avoided()
+        known = list(self._known())
+        avoided = self.avoided()
         random.shuffle(known)
         known.sort(key=lambda endpoint: (endpoint.address in avoided, _preference_key(endpoint)))
         bootstrap = sorted(
             (endpoint for endpoint in self._bootstrap() if endpoint not in known), key=_preference_key
         )
-        first, rest = known[:_KNOWN_BEFORE_BOOTSTRAP], known[_KNOWN_BEFORE_BOOTSTRAP:]
+        first = known[:_KNOWN_BEFORE_BOOTSTRAP]
+        rest = known[_KNOWN_BEFORE_BOOTSTRAP:]
         return sorted([*first, *bootstrap, *rest], key=lambda endpoint: endpoint.address in avoided)
 
 

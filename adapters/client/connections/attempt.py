@@ -50,7 +50,8 @@ class ConnectAttempt:
     @property
     def is_on_schedule(self) -> bool:
         """Whether the attempt is no slower than usual, so that trying another node would only add a login."""
-        network, handshake_s = self._network, self._progress.handshake_s
+        network = self._network
+        handshake_s = self._progress.handshake_s
         usual_s = max(network.setup_s, 2 * handshake_s) if handshake_s else network.handshake_s
         return self._loop.time() - self._started_at < 2 * usual_s
 

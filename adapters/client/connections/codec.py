@@ -159,9 +159,11 @@ def _kio_codec(api: ApiKey, version: int) -> RequestCodec:
 
     from ktui.adapters.client.protocol.response_check import check_lengths
 
-    request, response = load_request_schema(api, version), load_response_schema(api, version)
+    request = load_request_schema(api, version)
+    response = load_response_schema(api, version)
     _allow_unknown_error_codes(response)
-    write, read = entity_writer(request), entity_reader(response)
+    write = entity_writer(request)
+    read = entity_reader(response)
 
     def encode(values: Fields) -> bytes:
         stream = io.BytesIO()

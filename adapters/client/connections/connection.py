@@ -140,7 +140,8 @@ class ConnectionOpener:
 
     def renew_certificate(self) -> None:
         """Reload the client certificate from its file if it is about to expire or is not valid yet."""
-        current, validity = self.security.tls, self.own_certificate
+        current = self.security.tls
+        validity = self.own_certificate
         if current.reread is None or validity is None:
             return
         if validity.is_good(now := time.time()) and not validity.is_nearly_over(now):
@@ -225,7 +226,8 @@ class ConnectionOpener:
     ) -> Connection:
         """Make one attempt to connect and authenticate with the current credentials. Raises ConnectError."""
         self.renew_certificate()
-        loop, progress = asyncio.get_running_loop(), CURRENT_DIAL.get(DialProgress())
+        loop = asyncio.get_running_loop()
+        progress = CURRENT_DIAL.get(DialProgress())
         started_at = progress.waiting_since = loop.time()
         progress.describe_timeout = self.openings.timeout_error
 
@@ -239,7 +241,8 @@ class ConnectionOpener:
             async with asyncio.timeout(timeout_s) as limit:
                 transport = await self._connect_with_retries(address, progress, timeout_s)
                 if self.security.protocol.has_sasl:
-                    progress.step, progress.waiting_since = ConnectStep.SASL, None
+                    progress.step = ConnectStep.SASL
+                    progress.waiting_since = None
                     limit.reschedule(None)
                     await self._authenticate(address, transport, logins, start_login, may_renew_token)
                 transport.allow_large_responses()
@@ -256,7 +259,8 @@ class ConnectionOpener:
             raise
         if transport.certificate is not None:
             self.certificates[address] = transport.certificate
-        progress.step, progress.waiting_since = ConnectStep.PROTOCOL, loop.time()
+        progress.step = ConnectStep.PROTOCOL
+        progress.waiting_since = loop.time()
         return Connection(address, transport)
 
     def _raise_if_logins_hang(self, address: Address, *, since: float) -> None:
@@ -305,7 +309,8 @@ class ConnectionOpener:
 
         No credentials have been sent at that point, so a retry is never another login.
         """
-        loop, delays_s = asyncio.get_running_loop(), iter(_CLOSED_RETRY_DELAYS_S)
+        loop = asyncio.get_running_loop()
+        delays_s = iter(_CLOSED_RETRY_DELAYS_S)
         deadline = loop.time() + timeout_s
         while True:
             started_at = loop.time()
@@ -370,9 +375,11 @@ class ConnectionOpener:
     ) -> ConnectError:
         """Return the error for an attempt that timed out. A silent token issuer or KDC is not a silent broker."""
         if transport is not None and transport.waits_for_token and self.tokens is not None:
-            wanted, kind = f"a token from {self.tokens.where}", FailureKind.TOKEN_ENDPOINT
+            wanted = f"a token from {self.tokens.where}"
+            kind = FailureKind.TOKEN_ENDPOINT
         elif transport is not None and transport.kerberos is not None and transport.kerberos.waits_for_kdc:
-            wanted, kind = "a Kerberos ticket from the KDC", FailureKind.KERBEROS
+            wanted = "a Kerberos ticket from the KDC"
+            kind = FailureKind.KERBEROS
         else:
             return self.openings.timeout_error(address, step, timeout_s)
         return ConnectError(
@@ -504,7 +511,8 @@ class Connection:
             lost = ConnectionLostError(f"{self.address}: {self._transport.closing_reason(cause)}")
             lost.kind = self._transport.closing_kind(cause)
             raise lost from None
-        self.responded_at, self.round_trip_s = time.monotonic(), max(self._transport.came_at - sent_at, 0.0)
+        self.round_trip_s = max(self._transport.came_at - sent_at, 0.0)
+        self.responded_at = time.monotonic()
         timing.record_timing(sent_at, self._transport.came_at)
         return response
 

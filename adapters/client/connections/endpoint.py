@@ -80,9 +80,11 @@ class Endpoint:
     async def request(self, lane: Lane, call: LaneRequest) -> bytes:
         """Send a request over its lane's connection, or pipeline it with the other reads for a distant broker."""
         if self._uses_pipeline(lane, call):
-            reads, loop = self.lane(Lane.READ), asyncio.get_running_loop()
+            reads = self.lane(Lane.READ)
+            loop = asyncio.get_running_loop()
             send = partial(reads.request, replace(call, may_be_slow=lane not in QUICK_LANES))
-            started_at, connection = loop.time(), reads.connection
+            started_at = loop.time()
+            connection = reads.connection
             try:
                 return await self._pipeline.send(lane, send, self.supply.share_wait_s)
             except HeldUpError:

@@ -66,7 +66,8 @@ class ResponseFrame:
 
         Pass the buffer to `recycle_buffer` once it is no longer used.
         """
-        data, self._data = self._data, bytearray()
+        data = self._data
+        self._data = bytearray()
         del data[: _LENGTH_BYTES + skipped]  # Python only advances the start; no bytes are moved.
         return data
 
@@ -125,7 +126,8 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
     def heard_at(self) -> float:
         """Return the time at which bytes were last seen, including those that wait below the low-water mark."""
         if self._low_water is not None and (unread := self._low_water.unread_bytes()) > self._unread:
-            self._last_contact_at, self._unread = monotonic(), unread
+            self._last_contact_at = monotonic()
+            self._unread = unread
         return self._last_contact_at
 
     def get_buffer(self, sizehint: int) -> memoryview:
@@ -140,7 +142,8 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
     def buffer_updated(self, nbytes: int) -> None:
         """Account for newly received bytes, and deliver any frames that are now complete."""
         self._free.release()  # The frame's receiver may need to resize the buffer.
-        self._last_contact_at, self._unread = monotonic(), 0
+        self._last_contact_at = monotonic()
+        self._unread = 0
         if not self._received:
             self._frame_started_at = self._last_contact_at
         self._received += nbytes
@@ -157,7 +160,9 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
 
     def _deliver_frames(self) -> None:
         """Pass all complete frames to the callback, and keep the remaining bytes for the next one."""
-        buffer, at, needed = self._buffer, 0, _DEFAULT_BUFFER_BYTES
+        buffer = self._buffer
+        at = 0
+        needed = _DEFAULT_BUFFER_BYTES
         while self._received - at >= _LENGTH_BYTES and not self._has_stray_bytes:
             size = int.from_bytes(buffer[at : at + _LENGTH_BYTES], "big", signed=True)
             self._has_stray_bytes = not self._may_be_frame(size)
@@ -168,7 +173,8 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
             self._on_frame(
                 ResponseFrame(buffer if end - at == len(buffer) else buffer[at:end], self._frame_started_at)
             )
-            at, self._frame_started_at = end, monotonic()
+            at = end
+            self._frame_started_at = monotonic()
         if self._has_stray_bytes:
             self._reader.feed_data(bytes(buffer[at : self._received]))
             at = self._received

@@ -93,7 +93,8 @@ class ClusterIdentity:
         """Request the cluster id over a new connection. Raises ClusterMismatchError, or ConnectError without a
         response.
         """
-        address, is_broker = connection.address, ApiKey.METADATA in connection.versions
+        address = connection.address
+        is_broker = ApiKey.METADATA in connection.versions
         link = _DirectLink(connection)
         found = await self._request_cluster_id(link, deadline)
         if found is None:
@@ -118,7 +119,8 @@ class ClusterIdentity:
 
     async def _request_cluster_id(self, link: _DirectLink, deadline: float) -> str | None:
         """Return the cluster ID that the node reports, if any. Raises ConnectError if the request fails."""
-        address, left_s = str(link.address), deadline - asyncio.get_running_loop().time()
+        address = str(link.address)
+        left_s = deadline - asyncio.get_running_loop().time()
         try:
             async with asyncio.timeout_at(deadline):
                 return await self._read_id(link)

@@ -198,7 +198,8 @@ class LaneConnection:
 
     def _detach(self) -> Connection | None:
         """Stop using the connection, and return it without closing it."""
-        connection, self.connection = self.connection, None
+        connection = self.connection
+        self.connection = None
         self._supply.offered.pop(self._lane, None)
         if self._idle_timer is not None:
             self._idle_timer.cancel()
@@ -259,7 +260,8 @@ class LaneConnection:
         self, call: LaneRequest, request: RawRequest, timeout_s: float, *, may_resend: bool
     ) -> bytes:
         """Wait for the lane, connect if necessary, and send the request once."""
-        loop, was_open = asyncio.get_running_loop(), False
+        loop = asyncio.get_running_loop()
+        was_open = False
         try:
             async with self._lock_lane(call.deadline, timeout_s):
                 turn_at = loop.time()
@@ -310,7 +312,8 @@ class LaneConnection:
         permit = await self._admit(connection, request, call, timeout_s)
         deadline = ResponseDeadline(connection, self._network, timeout_s, len(call.body))
         self._node.awaited.append(connection)
-        has_response, is_quick = False, self._lane in QUICK_LANES and not call.may_be_slow
+        has_response = False
+        is_quick = self._lane in QUICK_LANES and not call.may_be_slow
         try:
             async with sliding_timeout(deadline):
                 response = await self._send_and_receive(connection, request, permit)
@@ -381,7 +384,8 @@ class LaneConnection:
 
     async def _settle_abandoned_request(self, deadline: float) -> None:
         """Free the lane of an abandoned bulk request, unless the node is still working on it after the grace period."""
-        request, connection = self._bulk_request, self.connection
+        request = self._bulk_request
+        connection = self.connection
         if request is None or request.done() or connection is None:
             return
         grace_s = min(deadline, self._bulk_overdue_at) - asyncio.get_running_loop().time()
@@ -409,7 +413,9 @@ class LaneConnection:
         if self._lane.carries_changes:
             connection.require_changes()
         self._traffic.connections += 1
-        self.connection, self._last_contact_at, self._bulk_request = connection, loop.time(), None
+        self._last_contact_at = loop.time()
+        self.connection = connection
+        self._bulk_request = None
         if self._lane not in _STREAMING_LANES:
             self._supply.offered[self._lane] = connection, self._hand_over
         self._idle_timer = loop.call_later(self._idle_s, self._close_if_idle)

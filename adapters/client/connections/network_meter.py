@@ -62,7 +62,8 @@ class NodeMeter:
 
     def record_response(self, round_trip_s: float | None = None) -> None:
         """Record that the node responded. Pass the round trip only for a request that it serves from memory."""
-        self.heard_at, self.silence_s = asyncio.get_running_loop().time(), 0.0
+        self.heard_at = asyncio.get_running_loop().time()
+        self.silence_s = 0.0
         self.is_hung = False
         if round_trip_s is not None:
             self._round_trips.append(min(round_trip_s, _MAX_ROUND_TRIP_S))

@@ -217,7 +217,8 @@ def may_require_sasl(error: BaseException, security: Security, *, is_first: bool
 
 def first_request_error(address: str, message: str, kind: FailureKind) -> ConnectError:
     """Return the failure of a connection's first request as a failure to connect. `kind` is that of the failure."""
-    reason, sasl = message.removeprefix(f"{address}: "), f"{ConnectStep.SASL}: "
+    reason = message.removeprefix(f"{address}: ")
+    sasl = f"{ConnectStep.SASL}: "
     step = ConnectStep.SASL if kind is FailureKind.SASL_REQUIRED else ConnectStep.PROTOCOL
     return ConnectError(address, step, reason.removeprefix(sasl), kind)
 
@@ -291,7 +292,8 @@ def _key_choice(security: Security) -> str:
 
 def _certificate_validity_problem(security: Security) -> str | None:
     """Return text such as `expired on …` if the client certificate is expired or not valid yet, or else None."""
-    validity, now = client_certificate_validity(security.tls), time.time()
+    validity = client_certificate_validity(security.tls)
+    now = time.time()
     return None if validity is None or validity.is_good(now) else validity.describe(now)
 
 

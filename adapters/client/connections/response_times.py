@@ -57,4 +57,5 @@ def record_timing(sent_at: float, came_at: float) -> None:
     """Store a request's send and arrival times in the enclosing `timed` block, if there is one."""
     timing = _CURRENT_TIMING.get()
     if timing is not None:
-        timing.sent_at, timing.came_at = sent_at, came_at
+        timing.sent_at = sent_at
+        timing.came_at = came_at

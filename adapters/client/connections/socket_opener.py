@@ -80,7 +80,8 @@ async def _open_through_tunnel(
     via: Tunnel, address: Address, timeout_s: float, progress: DialProgress
 ) -> socket.socket:
     """Open a socket through the tunnel in a background thread. Raises `TunnelConnectError` if a hop fails."""
-    progress.step, started_at = ConnectStep.CONNECT, time.monotonic()
+    progress.step = ConnectStep.CONNECT
+    started_at = time.monotonic()
     opening = daemon_thread.start(
         partial(via.open, address, timeout_s * _TUNNEL_TIMEOUT_SHARE), f"reach {address}"
     )

@@ -92,7 +92,8 @@ class ConnectionSupply:
     async def acquire(self, lane: Lane, deadline: float, *, is_urgent: bool) -> Connection:
         """Return a verified connection for a lane to own. Raises ConnectError or NoResponseError."""
         loop = asyncio.get_running_loop()
-        timeout_s, share_until = deadline - loop.time(), None
+        timeout_s = deadline - loop.time()
+        share_until = None
         while (connection := self._take(lane)) is None:
             if self.shared_versions() is not None:
                 share_until = share_until or loop.time() + self.share_wait_s

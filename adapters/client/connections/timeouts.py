@@ -107,7 +107,8 @@ class _Budget:
 
     def next_check(self) -> float:
         """Charge the time since the last call, and return when to call again, or a past time if none is left."""
-        now, network = working_time(), self.network
+        now = working_time()
+        network = self.network
         if network is None or not network.is_busy:
             self._spent_s += min(now - self._checked_at, _PAUSE_S)
         self._checked_at = now

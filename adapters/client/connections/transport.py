@@ -144,7 +144,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             raise
         tls: ssl.SSLObject | None = transport.get_extra_info("ssl_object")
         self.certificate = None if tls is None else peer_validity(tls)
-        self._reader, self._protocol = reader, protocol
+        self._reader = reader
+        self._protocol = protocol
         self._writer = asyncio.StreamWriter(transport, protocol, reader, self._loop)
         self._read_task = self._create_reader_task()
         progress.step = ConnectStep.PROTOCOL
@@ -186,7 +187,9 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         """Return an awaitable for the response if this is the request that was sent with ApiVersions."""
         if request is not self.early_request or self._early_response is None:
             return None
-        response, self.early_request, self._early_response = self._early_response, None, None
+        response = self._early_response
+        self.early_request = None
+        self._early_response = None
         return self._track_response(response)
 
     def send(self, request: Any, expect_response: bool = True) -> Awaitable[Any]:
@@ -287,7 +290,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         if transport is None:
             return
         # aiokafka passes only a weak reference, and needs the stream under this name to close the connection.
-        reader, explained = transport._reader, transport.explained  # noqa: SLF001
+        reader = transport._reader  # noqa: SLF001
+        explained = transport.explained
         del transport
         raise await explained(await wait_for_stream_end(reader))
 

@@ -14,7 +14,9 @@ from ktui.adapters.common.offset_account import OffsetAccount
 def account_for_offsets(fetched: RecordSet, stop: int | None) -> OffsetAccount:
     """Return the account of the offsets below `stop` that a record set covers."""
     offsets = fetched.covered(stop)
-    records, markers, aborted = _count(fetched.data, fetched.visible, offsets), 0, 0
+    records = _count(fetched.data, fetched.visible, offsets)
+    markers = 0
+    aborted = 0
     if len(fetched.visible) < len(fetched.batches):
         markers = _count(fetched.data, (batch for batch in fetched.batches if batch.is_control), offsets)
         aborted = _count(fetched.data, fetched.batches, offsets) - records - markers
@@ -26,7 +28,8 @@ def account_for_offsets(fetched: RecordSet, stop: int | None) -> OffsetAccount:
 
 def _count(data: bytes, batches: Iterable[RecordBatch], offsets: range) -> int:
     """Return the number of records that the batches have at these offsets."""
-    start, stop = offsets.start, offsets.stop
+    start = offsets.start
+    stop = offsets.stop
     return sum(
         batch.records
         if start <= batch.base_offset and batch.last_offset < stop and batch.magic > 1

@@ -166,12 +166,14 @@ class Inspection:
 
     def _explain_hole(self, served: Excerpt, hole_end: int) -> Probing[Finding]:
         """Look for bytes in the log between the requested offset and `hole_end`. Compaction leaves none."""
-        offset, compacted = self._offset, Finding(served, is_cleaned=not served.batches)
+        offset = self._offset
+        compacted = Finding(served, is_cleaned=not served.batches)
         if hole_end > offset and (yield from self._follows_shifted_batch()):
             return Finding(served, DamageKind.OFFSET)
         is_new_segment = hole_end > offset and self._boundary is not None and self._boundary.is_segment_end
         if not is_new_segment and (earlier := (yield from self._read_from_before(hole_end))) is not None:
-            first, cause = earlier.first_from(offset), earlier.damage_at(offset)
+            first = earlier.first_from(offset)
+            cause = earlier.damage_at(offset)
             if cause is not None:
                 return Finding(earlier) if first else (yield from self._search(earlier, cause))
             if first is not None:
@@ -241,7 +243,8 @@ class Inspection:
 
     def _read_from_before(self, hole_end: int) -> Probing[Excerpt | None]:
         """Return the log from an earlier batch up to the requested offset, or None if no such batch is near."""
-        offset, log_start = self._offset, max(0, self._served.header.log_start)
+        offset = self._offset
+        log_start = max(0, self._served.header.log_start)
         probes = [] if self._boundary is None else [self._boundary.last_batch]
         probes += [Probe(min(offset, hole_end) - step) for step in _STEPS_BACK]
         for probe in dict.fromkeys(one._replace(offset=max(log_start, one.offset)) for one in probes):
@@ -286,12 +289,16 @@ class Inspection:
 
     def _search(self, best: Excerpt, cause: str) -> Probing[Finding]:
         """Find the first batch after the damage that the broker can locate, by galloping and then bisecting."""
-        low, high, step = self._offset, self._resumes_at(best), 1
+        low = self._offset
+        high = self._resumes_at(best)
+        step = 1
         while low + 1 < high:
-            middle, step = min(low + step, (low + high) // 2), 2 * step
+            middle = min(low + step, (low + high) // 2)
+            step = 2 * step
             probed = yield from self._check_offsets((yield Probe(middle)))
             if self._resumes_at(probed) < self._resumes_at(best):
-                best, high = probed, min(high, self._resumes_at(probed))
+                best = probed
+                high = min(high, self._resumes_at(probed))
             elif probed.header.error and probed.header.error != ErrorCode.CORRUPT_MESSAGE:
                 high = middle  # The offset is beyond the end of the log.
             else:

@@ -25,7 +25,8 @@ class Damage(NamedTuple):
         return f"corrupt on broker {self.broker}: {self.cause}"
 
     def __str__(self) -> str:
-        first, last = self.offsets[0], self.offsets[-1]
+        first = self.offsets[0]
+        last = self.offsets[-1]
         subject = f"offset {first} is" if first == last else f"offsets {first} to {last} are"
         return f"partition {self.partition}: {subject} corrupt on broker {self.broker} ({self.cause})"
 

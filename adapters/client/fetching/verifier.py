@@ -79,7 +79,8 @@ class FetchVerifier:
         }
         exhausted = await self._find_exhausted(replica, served)
         if exhausted and (late := await _wait_for_storage(replica, served, exhausted)) is not None:
-            served, exhausted = served | late, set()
+            served = served | late
+            exhausted = set()
         rounds = _ProbeRounds(replica)
         for key, excerpt in served.items():
             inspection = Inspection(
@@ -119,7 +120,8 @@ class FetchVerifier:
         return await replica.find_local(empty) if empty else set()
 
     def _record_set(self, finding: Finding, offset: int, broker: int, probed_bytes: int) -> RecordSet:
-        excerpt, header = finding.excerpt, finding.excerpt.header
+        excerpt = finding.excerpt
+        header = finding.excerpt.header
         end = excerpt.readable_end(self._read_committed)
         aborted = header.aborted if self._read_committed else ()
         hides = AbortedTransactionFilter(aborted).hides
@@ -157,7 +159,8 @@ async def _wait_for_storage(
 
     Some servers respond without records while they load them from slow storage.
     """
-    probes, clock = {key: Probe(served[key].offset) for key in sorted(empty)}, asyncio.get_running_loop().time
+    probes = {key: Probe(served[key].offset) for key in sorted(empty)}
+    clock = asyncio.get_running_loop().time
     for _ in range(_STORAGE_WAITS):
         due = clock() + _STORAGE_WAIT_MS / 1000
         data, parts = await replica.probe(probes, _STORAGE_WAIT_MS)
@@ -271,7 +274,8 @@ class _ProbeRounds:
                     self._prefetched[key, probe] = Excerpt.read(probe.offset, data, part)
 
     def _take_probes(self) -> dict[TopicPartition, Probe]:
-        taken, size = {}, 0
+        taken = {}
+        size = 0
         for key in list(self._probes):
             if size < _SHARED_PROBE_BYTES:
                 taken[key] = self._probes.pop(key)

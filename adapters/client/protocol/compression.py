@@ -106,7 +106,8 @@ def decompress(codec: int, data: memoryview) -> bytes:
 
 def decompress_up_to(codec: int, data: bytes, limit: int) -> bytes | None:
     """Decompress GZIP or ZSTD data, or return None if it exceeds `limit` bytes. Raises ValueError if it is corrupt."""
-    module, view = {GZIP: cramjam.gzip, ZSTD: cramjam.zstd}[codec], memoryview(data)
+    module = {GZIP: cramjam.gzip, ZSTD: cramjam.zstd}[codec]
+    view = memoryview(data)
     try:
         if max_decompressed_size(codec, view) <= limit:
             return bytes(module.decompress(view))
@@ -164,7 +165,8 @@ def _lz4_size_bound(data: memoryview) -> int:
             continue
         if _UINT32.unpack_from(data, position)[0] != _LZ4_MAGIC:
             return total
-        flags, size = data[position + 4], 1 << (8 + 2 * (data[position + 5] >> 4 & 7))
+        flags = data[position + 4]
+        size = 1 << (8 + 2 * (data[position + 5] >> 4 & 7))
         position += 7 + 8 * (flags >> 3 & 1) + 4 * (flags & 1)
         while length := int(_UINT32.unpack_from(data, position)[0]) & 0x7FFFFFFF:
             total += min(size, 255 * length)
@@ -186,14 +188,17 @@ def _zstd_size_bound(data: memoryview) -> int:
         if _UINT32.unpack_from(data, position)[0] != _ZSTD_MAGIC:
             return total
         flags = data[position + 4]
-        is_single, size_bytes = flags >> 5 & 1, (0, 2, 4, 8)[flags >> 6]
+        is_single = flags >> 5 & 1
+        size_bytes = (0, 2, 4, 8)[flags >> 6]
         position += 5 + (1 - is_single) + (0, 1, 2, 4)[flags & 3] + (size_bytes or is_single)
         is_last = False
         while not is_last:
             if position + 3 > len(data):
                 return total
             header = int.from_bytes(data[position : position + 3], "little")
-            is_last, kind, length = bool(header & 1), header >> 1 & 3, header >> 3
+            is_last = bool(header & 1)
+            kind = header >> 1 & 3
+            length = header >> 3
             total += _ZSTD_BLOCK if kind > 1 else length
             position += 3 + (1 if kind == 1 else length)
         position += 4 * (flags >> 2 & 1)

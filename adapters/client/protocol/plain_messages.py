@@ -60,7 +60,8 @@ class WireMessage(NamedTuple):
 
 def _read_fields(fields: Sequence[WireField], wire: WireReader, version: int) -> Any:
     """Read a struct, and return its fields for this version as a namespace."""
-    values, tagged = {}, {}
+    values = {}
+    tagged = {}
     for name, kind, since, tag, default in fields:
         if version < since:
             continue
@@ -92,7 +93,8 @@ def _read_tagged(
 
 def _write_fields(fields: Sequence[WireField], values: Fields, version: int, is_flexible: bool) -> bytes:
     """Encode a struct's fields for this version. Tagged fields with their default value are omitted."""
-    parts, tagged = [], []
+    parts = []
+    tagged = []
     for name, kind, since, tag, default in fields:
         value = values.get(name, default)
         if version < since or (tag is not None and value == default):
@@ -182,7 +184,8 @@ def struct_array(*fields: WireField) -> WireType:
 def _read_records(wire: WireReader, _: int) -> memoryview:
     """Read a records field as a view into the response, without copying."""
     length = wire.array_length(item_bytes=1)
-    start, wire.position = wire.position, wire.position + length
+    start = wire.position
+    wire.position = wire.position + length
     return memoryview(wire.data)[start : wire.position]
 
 

@@ -165,7 +165,8 @@ def _array_skipper(item: _Field, *, is_flexible: bool, allows_null: bool) -> Ski
             count, position = uvarint(data, position)
             count -= 1
         else:
-            count, position = _read_signed(data, position, 4), position + 4
+            count = _read_signed(data, position, 4)
+            position = position + 4
         if count > len(data) - position:
             raise ValueError("an array is truncated")
         if count < 0 and not allows_null:

@@ -163,7 +163,8 @@ def decode_topics(version: int, data: bytes) -> tuple[FetchResponse, list[str | 
     topics: list[str | bytes] = []
     with decoding("Fetch"):
         reader = WireReader(data, is_flexible=is_flexible(version))
-        throttle_ms, error = reader.int32(), 0
+        throttle_ms = reader.int32()
+        error = 0
         if version >= _FIRST_WITH_SESSION:
             error = reader.int16()
             reader.int32()
@@ -180,8 +181,10 @@ def decode_topics(version: int, data: bytes) -> tuple[FetchResponse, list[str | 
 
 def _read_partition(reader: WireReader, version: int) -> FetchedPartition:
     """Read one partition entry of a Fetch response."""
-    partition, error = reader.int32(), reader.int16()
-    high_watermark, last_stable = reader.int64(), reader.int64()
+    partition = reader.int32()
+    error = reader.int16()
+    high_watermark = reader.int64()
+    last_stable = reader.int64()
     log_start = reader.int64() if version >= _FIRST_WITH_LOG_START else NOTHING
     aborted = []
     for _ in range(reader.array_length(item_bytes=16, is_nullable=True)):
@@ -220,7 +223,8 @@ def _skip_record_set(reader: WireReader) -> tuple[int, int]:
 
 def _read_diverging_offset(reader: WireReader) -> int:
     """Read a partition's tagged fields, and return the end offset in DivergingEpoch, or -1 if it is absent."""
-    data, end_offset = reader.data, NOTHING
+    data = reader.data
+    end_offset = NOTHING
     count, position = uvarint(data, reader.position)
     for _ in range(count):
         tag, position = uvarint(data, position)

@@ -125,7 +125,8 @@ def _read_directory(
         wire.tags()
     total = usable = -1
     if version >= _FIRST_WITH_VOLUME:
-        total, usable = wire.int64(), wire.int64()
+        total = wire.int64()
+        usable = wire.int64()
     is_cordoned = version >= _FIRST_WITH_CORDON and wire.boolean()
     wire.tags()
     usage = LogDirUsage(
@@ -146,7 +147,8 @@ def _read_single_replicas(wire: WireReader, limit: int, sizes: ReplicaSizes, hel
     With many brokers, most topics have one replica on a broker. The shape also has a short name and no tagged
     fields, and is not a future replica.
     """
-    data, at = wire.data, wire.position
+    data = wire.data
+    at = wire.position
     count = 0
     while count < limit and wire.is_flexible and 0 < data[at] < 0x80:
         name_end = at + data[at]
@@ -157,7 +159,8 @@ def _read_single_replicas(wire: WireReader, limit: int, sizes: ReplicaSizes, hel
             break
         sizes.setdefault(data[at + 1 : name_end].decode(), {})[index] = size
         held.append(size)
-        at, count = name_end + _SINGLE_REPLICA.size, count + 1
+        at = name_end + _SINGLE_REPLICA.size
+        count = count + 1
     wire.position = at
     return count
 

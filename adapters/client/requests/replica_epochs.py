@@ -38,7 +38,9 @@ async def last_batch_epochs(link: Link, topic: str, ends: Mapping[int, int], hig
             for part in (await fetch(link, FetchedTopic(topic, None), requests, _OPTIONS)).parts
         }
         for index, guess in guesses.items():
-            part, remaining, end = parts.get(index), searches.pop(index), ends[index]
+            part = parts.get(index)
+            remaining = searches.pop(index)
+            end = ends[index]
             if part and part.error == ErrorCode.OFFSET_OUT_OF_RANGE:  # The log has no epoch that high.
                 remaining = range(remaining.start, guess)
             elif not part or part.error or not 0 <= part.diverged_at <= end or part.log_start >= end:
@@ -47,7 +49,8 @@ async def last_batch_epochs(link: Link, topic: str, ends: Mapping[int, int], hig
             elif part.diverged_at < end:
                 remaining = range(guess + 1, remaining.stop)
             else:  # An epoch without records ends there too, so an earlier one may have written the batch.
-                epochs[index], remaining = guess, range(remaining.start, guess)
+                epochs[index] = guess
+                remaining = range(remaining.start, guess)
             if remaining:
                 searches[index] = remaining
     return epochs

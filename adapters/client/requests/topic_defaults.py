@@ -67,7 +67,8 @@ _UNLIMITED: Final = str(2**63 - 1)
 
 def inherited_value(parent: ConfigSynonym | ConfigValue, key: str) -> str | None:
     """Return a parent's value in the unit of `key`. A negative limit is unlimited in any unit."""
-    factor, text = _UNIT_MS.get(parent.name.rpartition(".")[2]), (parent.value or "").strip()
+    factor = _UNIT_MS.get(parent.name.rpartition(".")[2])
+    text = (parent.value or "").strip()
     return str(int(text) * factor) if factor and key.endswith(".ms") and text.isdecimal() else parent.value
 
 
@@ -78,7 +79,8 @@ def topic_defaults(broker: Mapping[str, ConfigValue]) -> dict[str, ConfigValue]:
         parents = [broker[name] for name in names if name in broker]
         if (parent := next((each for each in parents if each.value is not None), None)) is not None:
             # Kafka reports the source of the first parent, even if another one supplies the value.
-            first, text = parents[0], _canonical(key, inherited_value(parent, key) or "")
+            first = parents[0]
+            text = _canonical(key, inherited_value(parent, key) or "")
             defaults[key] = ConfigValue(key, text, first.source, False, False, first.type)
     protocol = broker.get(_PROTOCOL)
     built_in = protocol.synonyms[-1].value if protocol and protocol.synonyms else None

@@ -100,7 +100,8 @@ async def describe_partitions_by_topic(link: Link, names: Sequence[str]) -> dict
         next_cursor = response.next_cursor
         if next_cursor is None or not any(topic.partitions for topic in response.topics):
             return partitions
-        previous, start = start, (next_cursor.topic_name, next_cursor.partition_index)
+        previous = start
+        start = (next_cursor.topic_name, next_cursor.partition_index)
         if previous is not None and start <= previous:
             raise ProtocolError("DescribeTopicPartitions: the cursor does not advance")
 

@@ -209,7 +209,9 @@ class _SettingsDecoder(Generic[S]):
 
     def _read_cached_topic(self) -> bool:
         """Consume the next topic if its settings match an earlier topic's, and return whether they did."""
-        wire, data, head = self._wire, self._wire.data, self._head
+        wire = self._wire
+        data = self._wire.data
+        head = self._head
         if not head or not data.startswith(head, wire.position):
             return False
         start = wire.position + len(head)
@@ -217,7 +219,8 @@ class _SettingsDecoder(Generic[S]):
             length, start = uvarint(data, start)
             length -= 1
         else:
-            length, start = int.from_bytes(data[start : start + 2], "big"), start + 2
+            length = int.from_bytes(data[start : start + 2], "big")
+            start = start + 2
         end = start + length
         for variant, settings in self._variants:
             if data.startswith(variant, end):
@@ -228,8 +231,10 @@ class _SettingsDecoder(Generic[S]):
 
     def _read_topic(self) -> None:
         """Decode the next topic in full, and cache its settings for later topics."""
-        wire, start = self._wire, self._wire.position
-        code, message = wire.int16(), wire.nullable_string()
+        wire = self._wire
+        start = self._wire.position
+        code = wire.int16()
+        message = wire.nullable_string()
         wire.take(1)  # resource type
         head = wire.data[start : wire.position]
         name = wire.string()
@@ -248,12 +253,16 @@ class _SettingsDecoder(Generic[S]):
     def _read_config(self) -> _Entry:
         """Read one config entry."""
         wire = self._wire
-        name, text, flags = wire.string(), wire.nullable_string(), wire.take(3)
+        name = wire.string()
+        text = wire.nullable_string()
+        flags = wire.take(3)
         count = wire.array_length(item_bytes=4)
         synonyms = tuple(self._read_synonym() for _ in range(count)) if count else ()
-        kind, documentation = 0, None
+        kind = 0
+        documentation = None
         if self._version >= _TYPES_FROM:
-            kind, documentation = wire.take(1)[0], wire.nullable_string()
+            kind = wire.take(1)[0]
+            documentation = wire.nullable_string()
         wire.tags()
         return name, text, flags, kind, documentation, synonyms
 

@@ -153,7 +153,8 @@ class TimeLookup:
         self, partitions: Iterable[TopicPartition], at: int | Mapping[str, int]
     ) -> dict[TopicPartition, TimeResult]:
         """Return the result for each partition. `at` is a time in ms, or one for each topic."""
-        query, keys = _Query(at), list(partitions)
+        query = _Query(at)
+        keys = list(partitions)
         if self._local_topics:
             await self._read_max_timestamps([key for key in keys if key[0] in self._local_topics])
             keys = await query.settle(keys, partial(self._result_without_lookup, query))
@@ -175,13 +176,15 @@ class TimeLookup:
         A partly deleted remote segment hides the later ones in the same way, and the broker then returns the
         result of its local log. Checking that reads remote storage, which is justified before a deletion.
         """
-        results, scans = await self.find(ranges, at_ms), []
+        results = await self.find(ranges, at_ms)
+        scans = []
         trimmed = [
             key for key, log in ranges.items() if log.first and not isinstance(results[key], AdapterError)
         ]
         for key, local in (await self._send(trimmed, EARLIEST_LOCAL)).items():
             if isinstance(local, OffsetAndTimestamp):
-                first, result = ranges[key].first, results[key]
+                first = ranges[key].first
+                result = results[key]
                 if first < local.offset and (
                     not isinstance(result, OffsetAndTimestamp) or result.offset >= local.offset
                 ):
@@ -270,7 +273,8 @@ class TimeLookup:
         ranges = {}
 
         def decide(key: TopicPartition) -> TimeResult | None:
-            first, end = firsts[key], ends.get(key)
+            first = firsts[key]
+            end = ends.get(key)
             if not isinstance(first, OffsetAndTimestamp) or not isinstance(end, OffsetAndTimestamp):
                 return first if isinstance(first, AdapterError) else end
             if first.offset >= end.offset:
@@ -331,7 +335,8 @@ class TimeLookup:
         await self._look_up(_Query(0), [key for key in doubtful if key not in self._newest])
 
         def decide(key: TopicPartition) -> TimeResult | None:
-            newest, at_ms = self._newest.get(key), query.time_of(key)
+            newest = self._newest.get(key)
+            at_ms = query.time_of(key)
             if newest is None or newest.timestamp_ms >= at_ms:
                 return None
             self._limits[key] = _Limit(at_ms - 1, NoRecord.OLDER_RECORD)

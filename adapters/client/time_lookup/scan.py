@@ -121,7 +121,8 @@ class Scan:
                     )
 
     def _advance(self, position: int, older_ms: int) -> None:
-        self.position, self.older_ms = max(self.position, position), max(self.older_ms, older_ms)
+        self.position = max(self.position, position)
+        self.older_ms = max(self.older_ms, older_ms)
         if self.position >= self.stop:
             self.result = NoRecord.SCANNED
 

@@ -67,7 +67,8 @@ def _seconds_until_full(samples: FreeSpaceSamples, start: float, now: float, fre
     The estimate uses the half of the window in which usage grew more slowly.
     """
     half_s = (now - start) / 2
-    first, middle = _free_bytes_at(samples, start), _free_bytes_at(samples, start + half_s)
+    first = _free_bytes_at(samples, start)
+    middle = _free_bytes_at(samples, start + half_s)
     bytes_per_s = min(first - middle, middle - free) / half_s
     if bytes_per_s <= 0 or free / bytes_per_s >= FORECAST_HORIZON_S:
         return None

@@ -60,7 +60,8 @@ def _catching_up_sizes(topic: Topic, sizes: ReplicaBytes) -> tuple[int, ...]:
 
     The tuple is empty if none of their brokers has reported sizes.
     """
-    replicas, isr = column(topic.table, Column.REPLICAS), column(topic.table, Column.ISR)
+    replicas = column(topic.table, Column.REPLICAS)
+    isr = column(topic.table, Column.ISR)
     return tuple(
         number
         for index in topic.moving

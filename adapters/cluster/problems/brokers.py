@@ -96,11 +96,14 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         build = _authentication_problem if fault.is_authentication else _unreachable_listeners_problem
         yield build(snapshot, fault)
         return
-    since, reason, kind = None, "no broker is registered", None
+    since = None
+    reason = "no broker is registered"
+    kind = None
     if snapshot.is_unanswered:
         failure = next(fault for fault in snapshot.faults if (fault.what, fault.where) == NO_BROKER)
         has_responded = SourceName.POLL in snapshot.sources
-        since, reason = failure.since if has_responded else None, failure.reason
+        since = failure.since if has_responded else None
+        reason = failure.reason
         kind = failure.kind
     elif not snapshot.brokers_loaded or any(
         broker.state is not BrokerState.MISSING for broker in snapshot.brokers
@@ -161,7 +164,8 @@ def check_cluster_mismatch(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each bootstrap or advertised address that leads to another cluster."""
     for fault in snapshot.faults:
         if fault.what == CLUSTER_MISMATCH:
-            about, reason = ProblemSubject(place=fault.where), f"{fault.where} {fault.reason}"
+            about = ProblemSubject(place=fault.where)
+            reason = f"{fault.where} {fault.reason}"
             yield Problem(ProblemKind.CLUSTER_MISMATCH, about, Severity.RED, fault.since, reason=reason)
 
 
@@ -186,14 +190,13 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             severity = Severity.RED
         elif is_drained(snapshot, broker.id):
             # ZooKeeper removes a broker's registration automatically.
-            severity, action = (
-                Severity.NOTE,
-                action if snapshot.mode is Mode.ZOOKEEPER else SuggestedAction.UNREGISTER,
-            )
+            severity = Severity.NOTE
+            action = action if snapshot.mode is Mode.ZOOKEEPER else SuggestedAction.UNREGISTER
         first = order[broker.id] if action is SuggestedAction.START else None
         reason = None if first is None else _STALE_WARNING if first else _MAYBE_STALE_WARNING
         if first and _has_start_order_cycle(broker.id, order):
-            first, reason = (), _ALL_STALE_WARNING
+            first = ()
+            reason = _ALL_STALE_WARNING
         if severity is not Severity.NOTE and cut_off_since(snapshot, broker.id) is not None and first is None:
             action, reason = _advice_for_stale(snapshot, broker)
         yield Problem(

@@ -64,7 +64,8 @@ class CatchUpProgress:
         self, snapshot: ClusterSnapshot, subjects: Iterable[ProblemSubject]
     ) -> Mapping[int, int]:
         """Return how much closer to their leaders each broker's growing replicas are."""
-        before, self._sizes = self._sizes, {}
+        before = self._sizes
+        self._sizes = {}
         gained: dict[int, int] = {}
         for replica, size, gap in _lagging_sizes(snapshot, subjects):
             old_size, old_gap = before.get(replica, (size, gap))

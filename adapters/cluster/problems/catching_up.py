@@ -111,7 +111,8 @@ class CatchUpProblems:
             }
         suspects = self._select_brokers(lagging, now) & followers
         explained = [topic for topic in lagging if topic.is_explained_by(suspects)]
-        before, self._running = self._running, {}
+        before = self._running
+        self._running = {}
         for broker in sorted(suspects):
             if own := [topic for topic in explained if broker in topic.brokers]:
                 self._running[broker] = before.get(broker, self._outages.get(broker) or _earliest_start(own))
@@ -203,7 +204,9 @@ def _split_by_isolation(
     snapshot: ClusterSnapshot, topics: Sequence[_LaggingTopic], broker: int, isolation: Isolation
 ) -> tuple[list[_LaggingTopic], list[_LaggingTopic]]:
     """Return the topics with the deficits that an isolated broker explains, and those with the other deficits."""
-    own, rest, peers = [], [], set(isolation.peers)
+    own = []
+    rest = []
+    peers = set(isolation.peers)
     for problem, deficits in topics:
         explained = Counter({deficit: count for deficit, count in deficits.items() if broker in deficit.out})
         if (topic := snapshot.topics.get(problem.about.topic or "")) is None:  # the unlisted topics

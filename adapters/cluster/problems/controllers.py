@@ -76,7 +76,8 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem if ZooKeeper is unreachable. It is only a warning if the brokers still reach it."""
     if (fault := snapshot.zookeeper_fault) is None:
         return
-    kind, about = ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemSubject()
+    kind = ProblemKind.ZOOKEEPER_UNREACHABLE
+    about = ProblemSubject()
     since = fault.since if SourceName.ZOOKEEPER in snapshot.sources else None
     reason = fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX)
     if snapshot.only_ktui_lacks_zookeeper:
@@ -225,10 +226,8 @@ def _combined_node_keys(snapshot: ClusterSnapshot, controller: int | None) -> tu
     """Return the keys of the broker with the same node ID, if any, so that a combined node is reported once."""
     if controller is None or snapshot.broker(controller) is None:
         return ()
-    kinds, about = (
-        (ProblemKind.BROKER_CUT_OFF, ProblemKind.BROKER_NOT_RESPONDING),
-        ProblemSubject(broker=controller),
-    )
+    kinds = (ProblemKind.BROKER_CUT_OFF, ProblemKind.BROKER_NOT_RESPONDING)
+    about = ProblemSubject(broker=controller)
     return (
         *down_broker_keys(snapshot.brokers, (controller,))[1:],
         *(problem_key(kind, about) for kind in kinds),
@@ -237,10 +236,12 @@ def _combined_node_keys(snapshot: ClusterSnapshot, controller: int | None) -> tu
 
 def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each voter that is unresponsive or lagging while the quorum has a leader."""
-    quorum, lagging = snapshot.quorum, lagging_voters(snapshot)
+    quorum = snapshot.quorum
+    lagging = lagging_voters(snapshot)
     if quorum is None or not lagging:
         return
-    caught_up, majority = _count_caught_up(snapshot, quorum), quorum_majority(len(quorum.voters))
+    caught_up = _count_caught_up(snapshot, quorum)
+    majority = quorum_majority(len(quorum.voters))
     lost = (voter for voter in lagging if _failed_probe(snapshot, voter) or replacement_of(quorum, voter))
     running = len(quorum.voters) - sum(1 for _ in lost)
     # A leader that has lost its majority commits nothing, but resigns only after a timeout.
@@ -261,7 +262,8 @@ def _lagging_voter_problem(
         return _missing_controller_problem(snapshot, probe, effect)
     if (replacement := replacement_of(quorum, voter)) is not None:
         return _replaced_voter_problem(snapshot, voter, replacement, effect)
-    about, causes = ProblemSubject(controller=voter.id), _combined_node_keys(snapshot, voter.id)
+    about = ProblemSubject(controller=voter.id)
+    causes = _combined_node_keys(snapshot, voter.id)
     problem = Problem(
         ProblemKind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
     )
@@ -273,7 +275,9 @@ def _lagging_voter_problem(
 
 def _awaits_broker_check(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
     """Return whether a combined node has only just fallen behind, so that its broker may be the real subject."""
-    broker, leader, silent_s = snapshot.broker(voter.id), snapshot.controller, voter.caught_up_age_s
+    broker = snapshot.broker(voter.id)
+    leader = snapshot.controller
+    silent_s = voter.caught_up_age_s
     if broker is None or not broker_health(snapshot, broker).is_up:
         return False
     if voter.log_end_offset is None and leader is not None and leader.since is not None:

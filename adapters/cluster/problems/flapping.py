@@ -65,7 +65,10 @@ class FlappingBrokers:
     def follow(self, snapshot: ClusterSnapshot, now: float) -> None:
         """Note the brokers that have gone down since the last snapshot."""
         if snapshot.cluster_id != self._cluster_id:
-            self._cluster_id, self._up_since, self._drops, self._flapping = snapshot.cluster_id, {}, {}, {}
+            self._cluster_id = snapshot.cluster_id
+            self._up_since = {}
+            self._drops = {}
+            self._flapping = {}
         # While nothing responds, every broker looks missing, even if only this machine's network failed.
         brokers = () if snapshot.is_unanswered else snapshot.brokers
         # Without a controller, a drop is only ktui's own observation, perhaps from the minority side of a partition.

@@ -101,7 +101,8 @@ class _BrokerStates:
             return NodeHealth(NodeCondition.NO_LISTENER)
         if broker.state is not BrokerState.UP:
             return NodeHealth(NodeCondition(broker.state), broker.outage_since or broker.since)
-        health, controller = self._observed(broker), self._snapshot.controller
+        health = self._observed(broker)
+        controller = self._snapshot.controller
         if health.condition is NodeCondition.CUT_OFF and controller is not None:
             is_victim = broker.id in self._lost_peers.get(controller.id, ())
             return health._replace(condition=NodeCondition.STALE) if is_victim else health
@@ -213,7 +214,8 @@ def has_fetched_while_missing(snapshot: ClusterSnapshot, broker: Broker) -> bool
 
 def observer_health(snapshot: ClusterSnapshot, observer: QuorumReplica) -> NodeHealth:
     """Return the state of an observer. The leader keeps listing a broker for minutes after it has died."""
-    replication, broker = _replication_health(snapshot, observer), snapshot.broker(observer.id)
+    replication = _replication_health(snapshot, observer)
+    broker = snapshot.broker(observer.id)
     if broker is not None and replication.condition is not NodeCondition.REPLACED:
         health = broker_health(snapshot, broker)
         if health.condition in (NodeCondition.MISSING, NodeCondition.NOT_RESPONDING, NodeCondition.CUT_OFF):

@@ -45,7 +45,8 @@ def problems_with_deficits(
     }
     if not remaining:
         return
-    failed_dirs, has_selective_ignores = failed_directories(snapshot), limits.ignores_selectively(*_KINDS)
+    failed_dirs = failed_directories(snapshot)
+    has_selective_ignores = limits.ignores_selectively(*_KINDS)
     reported: Counter[ReplicaDeficit] = Counter()
     rows = 0
     for topic, affected in _affected_topics(snapshot, is_unexplained):

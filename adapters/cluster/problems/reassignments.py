@@ -33,5 +33,6 @@ def check_stalled_reassignments(
     stuck = [problem for problem in found if not limits.ignores(problem)]
     yield from stuck[:MAX_LISTED_TOPICS]
     if overflow := stuck[MAX_LISTED_TOPICS:]:
-        since, effect = min(problem.since or inf for problem in overflow), ProblemImpact(count=len(overflow))
+        since = min(problem.since or inf for problem in overflow)
+        effect = ProblemImpact(count=len(overflow))
         yield Problem(ProblemKind.MOVE_STUCK, ProblemSubject(place="*"), Severity.AMBER, since, effect)

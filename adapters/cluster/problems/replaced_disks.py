@@ -63,11 +63,15 @@ class ReplacedDisks:
     def follow(self, snapshot: ClusterSnapshot, now: float) -> None:
         """Compare the brokers' directory IDs with those seen before."""
         if snapshot.cluster_id != self._cluster_id:
-            self._cluster_id, self._disks, self._replacements = snapshot.cluster_id, {}, {}
+            self._cluster_id = snapshot.cluster_id
+            self._disks = {}
+            self._replacements = {}
         quorum = snapshot.quorum
         if quorum is None or quorum is self._quorum or not (snapshot.is_loaded and snapshot.brokers_loaded):
             return
-        self._quorum, before, self._disks = quorum, self._disks, {}
+        self._quorum = quorum
+        before = self._disks
+        self._disks = {}
         for broker in snapshot.brokers:
             known = before.get(broker.id)
             if (disk := _current_disk(quorum, broker, known)) is None:
@@ -202,7 +206,8 @@ def _is_consequence(other: Problem, snapshot: ClusterSnapshot, disk: Problem) ->
 
 def _reason(broker: Broker, replacement: _Replacement) -> str:
     """Name the partitions that had no other replica, the new address if there is one, and both directory IDs."""
-    old, parts = replacement.old, []
+    old = replacement.old
+    parts = []
     if replacement.only_replicas:
         parts.append(
             f"it had the only replica of {first_few(replacement.only_replicas, _MAX_NAMED_PARTITIONS)}"

@@ -106,7 +106,8 @@ def partition_deficits(topic: Topic) -> Iterator[tuple[int, ReplicaDeficit]]:
     """
     if topic.is_deleting:
         return
-    cache, adding = _deficit_cache(topic.settings.min_isr, topic.settings.is_strict), dict(topic.adding)
+    cache = _deficit_cache(topic.settings.min_isr, topic.settings.is_strict)
+    adding = dict(topic.adding)
     for index, deficit in enumerate(map(cache.__getitem__, _health_keys([table_to_classify(topic)]))):
         if deficit is None:
             continue
@@ -183,7 +184,8 @@ def _compute_deficit(
     partition_class = classify_by_numbers(leader, replicas_number, isr_number, min_isr, is_strict)
     if partition_class is PartitionClass.OK:
         return None
-    replicas, in_sync = lookup_replicas(replicas_number), lookup_replicas(isr_number)
+    replicas = lookup_replicas(replicas_number)
+    in_sync = lookup_replicas(isr_number)
     if partition_class is PartitionClass.OFFLINE:
         return ReplicaDeficit(partition_class, 0, tuple(sorted(replicas)), tuple(sorted(in_sync)))
     return ReplicaDeficit(partition_class, len(in_sync), tuple(sorted(set(replicas) - set(in_sync))))

@@ -73,10 +73,8 @@ class Stalls:
         topic = self.reported.get(name)
         if topic is None or topic.is_deleting:
             return []
-        rows, min_isr = (
-            zip(*(column(topic.table, which) for which in _COLUMNS), strict=True),
-            _min_isr_of(topic),
-        )
+        rows = zip(*(column(topic.table, which) for which in _COLUMNS), strict=True)
+        min_isr = _min_isr_of(topic)
         return [index for index, row in enumerate(rows) if _is_stalled(self.blockers, min_isr, row)]
 
     def count_in(self, name: str) -> int:
@@ -128,7 +126,8 @@ def _count(blockers: _Blockers, topics: Sequence[Topic]) -> int:
 
 
 def _is_stalled(blockers: _Blockers, min_isr: tuple[int | None, bool], row: tuple[int, ...]) -> bool:
-    (awaited, missing), (leader, replicas, isr) = blockers, row
+    awaited, missing = blockers
+    leader, replicas, isr = row
     members = lookup_replicas(isr)
     if leader < 0 or leader in missing or awaited.isdisjoint(members):
         return False

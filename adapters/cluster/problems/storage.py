@@ -42,7 +42,8 @@ def check_log_directories(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                     may_follow_from=causes,
                 )
                 continue
-            used, full_in_s = disk_usage_ratio(directory), directory.full_in_s
+            used = disk_usage_ratio(directory)
+            full_in_s = directory.full_in_s
             if used is not None and (used >= DISK_WARNING_RATIO or full_in_s is not None):
                 severity = Severity.RED if used >= DISK_CRITICAL_RATIO else Severity.AMBER
                 yield Problem(
@@ -76,7 +77,8 @@ def _failed_directory_effect(snapshot: ClusterSnapshot, broker: int) -> ProblemI
 
     Partitions that a down broker also affects are left out, because they are reported with that broker.
     """
-    down, deficits = _down_broker_ids(snapshot), count_deficits(snapshot.topics)
+    down = _down_broker_ids(snapshot)
+    deficits = count_deficits(snapshot.topics)
     return summarize_deficits(
         {
             deficit: count

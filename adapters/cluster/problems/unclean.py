@@ -43,7 +43,8 @@ class UncleanProblems:
             }
             times = (election.seen_at for partitions in recent.values() for election in partitions.values())
             self.changes_at = min(times, default=inf) + self.keep_s
-            self._elections, self._election_problems = elections, _election_problems(recent, limits)
+            self._election_problems = _election_problems(recent, limits)
+            self._elections = elections
         return self._election_problems
 
 

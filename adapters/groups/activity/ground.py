@@ -34,7 +34,8 @@ class Ground(NamedTuple):
             return self.first(committed, end)
         if committed <= self.committed + 1:  # An operator who skips a record is no consumer.
             return self._replace(end=end)
-        least, most = self.end - committed, end - committed
+        least = self.end - committed
+        most = end - committed
         if least > self.most_lag:
             return Ground(committed, end, least, most, min(self.losses + 1, 2 * REPEATS))
         if most < self.least_lag:

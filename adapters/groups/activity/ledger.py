@@ -44,7 +44,8 @@ class ActivityLedger:
     ) -> None:
         """Record a report from `read_at`, in seconds since the epoch. `now` is the monotonic time."""
         record = self.of(name)
-        before, record.presence = record.presence, record.presence.after(described, listed, read_at)
+        before = record.presence
+        record.presence = record.presence.after(described, listed, read_at)
         has_members = record.presence.has_members
         if has_members and before.has_members is False:
             record.interruptions.note_return(now)
@@ -55,7 +56,8 @@ class ActivityLedger:
     def clear_progress(self) -> None:
         """Discard the timing of all commits, because the clock that measured it has stood still."""
         for record in self.records.values():
-            record.progress, record.unstarted = {}, Unstarted()
+            record.unstarted = Unstarted()
+            record.progress = {}
 
     def last_active(self) -> dict[str, LastActive]:
         """Return when each group was last seen with members."""

@@ -37,7 +37,8 @@ class Interruptions:
     """How often commits have resumed since the group last caught up or ran long enough to show a trend."""
 
     def note_return(self, at: float) -> None:
-        self.returns, self.restarts = (*self.returns, at)[-REPEATS:], (*self.restarts, at)[-REPEATS:]
+        self.returns = (*self.returns, at)[-REPEATS:]
+        self.restarts = (*self.restarts, at)[-REPEATS:]
         self.cohort = frozenset()
 
     def note_members(self, members: Sequence[Member], at: float) -> None:
@@ -55,7 +56,8 @@ class Interruptions:
     def note_resumption(self, at: float) -> None:
         """Record a commit that ends an interruption. Partitions that resume together count once."""
         if at - self.resumed_at > MIN_STALL_TIMEOUT_S:
-            self.resumed_at, self.resumptions = at, self.resumptions + 1
+            self.resumed_at = at
+            self.resumptions = self.resumptions + 1
 
     def returns_after(self, at: float) -> int:
         return sum(each > at for each in self.returns) if self.returns else 0
@@ -94,14 +96,21 @@ class Progress:
     def observe(self, at: float, offset: int, *, had_work: bool) -> None:
         """Record a sample. `had_work` says whether records have been waiting since the previous one."""
         if self.offset is None:
-            self.waiting_since, self.is_whole, self.committed_at, self.stuck_since = at, False, None, None
+            self.waiting_since = at
+            self.is_whole = False
+            self.committed_at = None
+            self.stuck_since = None
             self.is_inherited = True
         elif offset != self.offset:
             self._end_pause(at, is_rewind=offset < self.offset)
             self.restart(at)
         elif not had_work:
-            self.waiting_since, self.is_whole, self.stuck_since, self.is_inherited = at, True, None, False
-        self.offset, self.sampled_at = offset, at
+            self.waiting_since = at
+            self.is_whole = True
+            self.stuck_since = None
+            self.is_inherited = False
+        self.offset = offset
+        self.sampled_at = at
 
     def bridge_gap(self, at: float, offset: int) -> None:
         """Prepare for the first sample after an eviction or a restart. Only a stall continues across a long gap."""
@@ -112,7 +121,10 @@ class Progress:
 
     def restart(self, at: float) -> None:
         """Start a new pause, because the consumer has committed or could not have done so earlier."""
-        self.waiting_since, self.is_whole, self.committed_at, self.stuck_since = at, True, None, None
+        self.waiting_since = at
+        self.is_whole = True
+        self.committed_at = None
+        self.stuck_since = None
         self.is_inherited = False
 
     def note_move(self, at: float) -> None:
@@ -149,7 +161,8 @@ class Progress:
         """Adopt the time of the last commit from the commit log, and the usual pause if none was observed."""
         self.committed_at = committed_at
         if self.pause_s is None and pause_s is not None:
-            self.pause_s, self.is_whole = pause_s, True
+            self.pause_s = pause_s
+            self.is_whole = True
 
     def stalled_since(self, time_lag_s: float | None) -> float:
         """Return the time of the last commit or of the first unread record, whichever is later."""
@@ -159,7 +172,8 @@ class Progress:
 
     def stall(self, time_lag_s: float | None) -> Stall | None:
         """Return the current stall. It restarts once when members return, unless they are stuck or crashing."""
-        since, group = self.stalled_since(time_lag_s), self.interruptions
+        since = self.stalled_since(time_lag_s)
+        group = self.interruptions
         returns = group.returns_after(since)
         if (
             returns

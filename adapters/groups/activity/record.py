@@ -87,7 +87,8 @@ class GroupRecord:
             # A partition's first commit reveals a backlog that was there all along, so the jump is no trend.
             jump = lag - self.lags[-1][1]
             self.lags = tuple((step, max(0, each + jump)) for step, each in self.lags)
-        self.lags, self.lag_basis = append_lag_sample(self.lags, now, lag), basis
+        self.lags = append_lag_sample(self.lags, now, lag)
+        self.lag_basis = basis
 
     def follow(self, detail: GroupDetail, clock_offset_s: float) -> Steps[GroupDetail]:
         """Record a group's latest state, and add its history. `clock_offset_s` converts monotonic to wall time."""
@@ -101,7 +102,9 @@ class GroupRecord:
             self.is_slow = False
         activity = ActivitySummary(needs_members=self.unstarted.needs_members, loss=self.loss)
         if time_lag_s is not None and time_lag_s < NORMAL_TIME_LAG_S and not self.unstarted.waiting:
-            self.ground, self.lasting, self.interruptions.resumptions = {}, (), 0
+            self.ground = {}
+            self.lasting = ()
+            self.interruptions.resumptions = 0
             return replace(
                 detail, past=self.lags, activity=NO_ACTIVITY if activity == NO_ACTIVITY else activity
             )
@@ -127,7 +130,10 @@ class GroupRecord:
         self, detail: GroupDetail, parts: Sequence[GroupPartition], activity: ActivitySummary
     ) -> Steps[ActivitySummary]:
         """Mark the stalls that no deployment explains, and add them to `activity`."""
-        waiting, restarted, stuck, overdue_s = self.unstarted.waiting, set(), set(), 0.0
+        waiting = self.unstarted.waiting
+        restarted = set()
+        stuck = set()
+        overdue_s = 0.0
         pause_s, moves = (
             (yield from self._commit_pattern(parts)) if waiting or self.interruptions.is_empty else (None, {})
         )
@@ -199,7 +205,8 @@ class GroupRecord:
                     worst.append((not is_faulty, progress.stalled_since(part.behind_s), key))
             worst = sorted(worst)[:MAX_LASTING_PARTITIONS]
             yield
-        self.ground, self.lasting = ground, tuple(key for *_, key in worst)
+        self.ground = ground
+        self.lasting = tuple(key for *_, key in worst)
         losing = frozenset(key for key, each in ground.items() if each.is_losing)
         return activity._replace(
             losing_ground=losing, awaits_commit=not (has_committed or losing), was_slow=self.is_slow

@@ -150,7 +150,8 @@ def _decode_record(saved: _SavedGroup, clock_offset_s: float) -> GroupRecord:
     if saved.commit_interval is not None:
         topic, index, pause_s, sampled_at = saved.commit_interval
         progress = record.progress_of((topic, index))
-        progress.pause_s, progress.sampled_at = _decode_pause(pause_s), sampled_at - clock_offset_s
+        progress.pause_s = _decode_pause(pause_s)
+        progress.sampled_at = sampled_at - clock_offset_s
     return record
 
 

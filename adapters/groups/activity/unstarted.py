@@ -43,12 +43,18 @@ class Unstarted:
         is_described = detail.seen is not None and detail.seen.is_assigned
         filled = set(detail.uncommitted)
         owned, busy = yield from _find_owners((detail.parts or ()) if keys else ())
-        before, waited, checked = self.ends, self.waiting, self.check_at
-        self.ends, self.waiting, self.check_at, self.needs_members = {}, {}, {}, False
+        before = self.ends
+        waited = self.waiting
+        checked = self.check_at
+        self.ends = {}
+        self.waiting = {}
+        self.check_at = {}
+        self.needs_members = False
         for chunk in step_chunks(keys):
             for key in chunk:
                 last_end, was_assigned = before.get(key, (None, key in waited))
-                is_assigned, end = key in owned if is_described else was_assigned, ends.get(key, last_end)
+                is_assigned = key in owned if is_described else was_assigned
+                end = ends.get(key, last_end)
                 has_grown = end is not None and last_end is not None and end > last_end
                 self.needs_members |= has_grown and detail.seen is None
                 if end is not None:
@@ -79,7 +85,8 @@ class Unstarted:
         """End a stall in which only markers and aborted records wait, and suspend it during an open transaction."""
         if record is POSTPONED:
             return
-        key, progress = position[:2], self.waiting[position[:2]]
+        key = position[:2]
+        progress = self.waiting[position[:2]]
         progress.offset = record.offset
         if record.stable is None:
             self.check_at[key] = inf  # It may not be read, so a record cannot be ruled out.
@@ -101,7 +108,9 @@ class Unstarted:
 
 def _find_owners(parts: Sequence[GroupPartition]) -> Steps[tuple[dict[TopicPartition, str], set[str]]]:
     """Return the member that owes each first commit, and the members that are working through another backlog."""
-    owners, busy, committed = dict[TopicPartition, str](), set[str](), set[str]()
+    owners = dict[TopicPartition, str]()
+    busy = set[str]()
+    committed = set[str]()
     for chunk in step_chunks(parts):
         for part in chunk:
             if part.member and part.committed is None:

@@ -54,13 +54,15 @@ def may_be_flapping(rosters: Sequence[Roster], now: float) -> bool:
 
 def _has_left_permanently(rosters: Sequence[Roster], identity: str, now: float) -> bool:
     """Return whether the client has been absent for far longer than ever before."""
-    longest_absence_s, left_at = 0.0, None
+    longest_absence_s = 0.0
+    left_at = None
     for before, after in pairwise(rosters):
         was_there, is_there = (identity in roster.members.values() for roster in (before, after))
         if was_there and not is_there:
             left_at = after.at
         elif is_there and left_at is not None:
-            longest_absence_s, left_at = max(longest_absence_s, after.at - left_at), None
+            longest_absence_s = max(longest_absence_s, after.at - left_at)
+            left_at = None
     return left_at is not None and now - left_at > max(_GONE_S, _BACKOFF_FACTOR * longest_absence_s)
 
 

@@ -164,7 +164,8 @@ class PartitionFacts:
         """Return whether the group's position is among the oldest records, which retention deletes next."""
         if self.committed is None or not self.lag:
             return False
-        start, end = self.start or 0, self.end or 0
+        start = self.start or 0
+        end = self.end or 0
         return self.committed - start < NEAR_START * (end - start)
 
     @cached_property

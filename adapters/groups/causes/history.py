@@ -86,7 +86,8 @@ class MemberHistory:
 
     def take_past(self, rosters: Iterable[Roster], sessions: Mapping[str, float]) -> None:
         """Replace the history with the rosters and session timeouts from the commit log."""
-        self.rosters, self._sessions = list(rosters), sessions
+        self.rosters = list(rosters)
+        self._sessions = sessions
 
     @property
     def changed_at(self) -> float | None:

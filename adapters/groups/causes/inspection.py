@@ -114,7 +114,8 @@ class GroupInspection:
             self._build_all_partition_facts(state, report, keys)
         )
         parts, unknown = await self._inspector.inspect(state.snapshot, parts, self._members.changed_at)
-        description, self._polled_at = report.seen, time.time()
+        description = report.seen
+        self._polled_at = time.time()
         return GroupFacts(
             self.group,
             state.now,
@@ -307,7 +308,8 @@ class GroupInspection:
         self, now: float, offsets: Mapping[TopicPartition, PartitionBounds]
     ) -> Steps[set[TopicPartition]]:
         """Add the end offsets to the history, and return the partitions that had none before."""
-        new, pace = set(), StepTimer()
+        new = set()
+        pace = StepTimer()
         for key, bound in offsets.items():
             history = self._parts[key]
             if not history.ends:
@@ -360,7 +362,8 @@ class GroupInspection:
         self, state: _PollState, report: GroupReport, keys: set[TopicPartition]
     ) -> Steps[list[PartitionFacts]]:
         """Build the facts of these partitions incrementally, sorted by topic and index."""
-        parts, pace = [], StepTimer()
+        parts = []
+        pace = StepTimer()
         for key in sorted(keys):
             parts.append(self._build_partition_facts(state, report, key))
             if pace.is_over():
@@ -372,7 +375,8 @@ class GroupInspection:
         self, state: _PollState, report: GroupReport, key: TopicPartition
     ) -> PartitionFacts:
         """Build one partition's facts from the current poll and its history."""
-        committed, history = (report.offsets or {}).get(key), self._parts[key]
+        committed = (report.offsets or {}).get(key)
+        history = self._parts[key]
         start, end, stable = state.bounds.get(key, (None, None, None))
         return PartitionFacts(
             *key,

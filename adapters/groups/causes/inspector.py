@@ -125,11 +125,10 @@ class PartitionInspector:
         self, snapshot: ClusterSnapshot, part: PartitionFacts, unknown: dict[str, str]
     ) -> PartitionFacts:
         """Add the next record, retention and blocking transaction to a partition's facts. Errors go to `unknown`."""
-        retention_s, known = (
-            self._retention.get(part.topic, RetentionLimits()).for_s,
-            self._next.get(part.key),
-        )
-        before, self._committed[part.key] = self._committed.get(part.key), part.committed
+        retention_s = self._retention.get(part.topic, RetentionLimits()).for_s
+        known = self._next.get(part.key)
+        before = self._committed.get(part.key)
+        self._committed[part.key] = part.committed
         is_fresh = time.monotonic() - self._read_at.get(part.key, -REFRESH_INTERVAL_S) < REFRESH_INTERVAL_S
         if known is not None and before != part.committed and is_fresh:
             found = known[1]  # The group is progressing, so a recent result is good enough.
@@ -155,7 +154,8 @@ class PartitionInspector:
             return replace(part, is_read_up=True)
         try:
             blocker = await self._blocking_transaction(snapshot, leader, part)
-            held_s, transaction = time.monotonic() - blocker.seen_at, blocker.transaction
+            held_s = time.monotonic() - blocker.seen_at
+            transaction = blocker.transaction
             if transaction is not None:
                 # A record's timestamp is set by its producer: one that is missing or in the future must not hide it.
                 first_seen = time.time() - held_s
@@ -172,7 +172,8 @@ class PartitionInspector:
 
         That is the first record written after the member started.
         """
-        first, since = part.unread, self._started_at
+        first = part.unread
+        since = self._started_at
         assert first is not None
         without_record = replace(part, unread=None, busy_key=None)
         if since is None or part.topic in self._never_committed:
@@ -207,7 +208,8 @@ class PartitionInspector:
             return known[1]
         reader = self._reader(topic, read_committed=position.committed <= position.stable)
         found = await read_next(reader, part.index, position.committed)
-        self._next[part.key], self._read_at[part.key] = (position, found), time.monotonic()
+        self._next[part.key] = (position, found)
+        self._read_at[part.key] = time.monotonic()
         return found
 
     async def _blocking_transaction(
@@ -245,11 +247,9 @@ class PartitionInspector:
             REFRESH_INTERVAL_S if self._retention_errors else _RETENTION_TTL_S
         )
         if topics and is_due and broker is not None:
-            self._retention_read_at, self._retention_topics, self._retention_errors = (
-                time.monotonic(),
-                topics,
-                {},
-            )
+            self._retention_read_at = time.monotonic()
+            self._retention_topics = topics
+            self._retention_errors = {}
             link = self._client.link(ApiKey.DESCRIBE_CONFIGS, broker)
             try:
                 response = await fetch_retention_limits(link, sorted(topics))
@@ -286,7 +286,8 @@ class PartitionInspector:
 
 def _lagging_partitions(parts: Sequence[PartitionFacts]) -> Steps[list[PartitionFacts]]:
     """Return the partitions that have lag, may have skipped records or await their first commit, largest lag first."""
-    found, pace = [], StepTimer()
+    found = []
+    pace = StepTimer()
     for part in parts:
         if part.lag or part.jump or _awaits_first_commit(part):
             found.append(part)

@@ -39,12 +39,16 @@ def has_outlasted_members(facts: GroupFacts, part: PartitionFacts) -> bool:
     """Return whether members ran during a stall for longer, or more often, than a shutdown or a deployment explains."""
     if (since := part.stalled_since(facts.now)) is None:
         return False
-    longest_s, run_s, restarts, cohort = 0.0, 0.0, 0, set[str]()
+    longest_s = 0.0
+    run_s = 0.0
+    restarts = 0
+    cohort = set[str]()
     for roster, following in pairwise(facts.rosters):
         run_s = run_s + max(0.0, following.at - max(roster.at, since)) if roster.members else 0.0
         longest_s = max(longest_s, run_s)
         if roster.members and cohort.isdisjoint(roster.members):
-            restarts, cohort = restarts + (roster.at > since), set(roster.members)
+            restarts = restarts + (roster.at > since)
+            cohort = set(roster.members)
     return restarts >= REPEATS or longest_s >= max(
         part.stall_timeout_s, COMMIT_GRACE_S + (part.usual_pause_s or 0.0)
     )

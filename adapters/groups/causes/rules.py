@@ -91,7 +91,8 @@ def find_lost_records(facts: GroupFacts) -> Iterator[Finding]:
     for part in facts.parts:
         if part.committed is None or part.start is None:
             continue
-        count, unread = max(0, part.start - (part.position or 0)), part.unread
+        count = max(0, part.start - (part.position or 0))
+        unread = part.unread
         if count:
             lost = LostRecordsEvidence(count, older_than=None if unread is None else unread.at)
             yield _partition_finding(part, LagCause.RECORDS_LOST, lost, offset=part.committed)
@@ -119,7 +120,8 @@ def _skipped_records(facts: GroupFacts, part: PartitionFacts) -> int:
 
     The evidence is that even a later record was close to a retention limit at the time of the commit.
     """
-    jump, unread = _unexplained_jump(facts, part), part.unread
+    jump = _unexplained_jump(facts, part)
+    unread = part.unread
     if jump is None or unread is None or (limit := _imminent_loss(part, unread.at, jump.at)) is None:
         return 0
     start = part.start or 0
@@ -200,7 +202,8 @@ def find_member_churn(facts: GroupFacts) -> Iterator[Finding]:
         )
         finding = Finding(LagCause.MEMBERS_COME_AND_GO, evidence, since=times[0])
         if evidence.is_at_one_record:
-            part, record = stalled[0], stalled[0].unread
+            part = stalled[0]
+            record = stalled[0].unread
             assert record is not None
             finding = replace(
                 finding, topic=part.topic, partition=part.index, offset=record.offset, key=record.key
@@ -244,7 +247,8 @@ def find_empty_group(facts: GroupFacts) -> Iterator[Finding]:
     is_flapping = flapping_members(facts.rosters, facts.now) or may_be_flapping(facts.rosters, facts.now)
     if not facts.is_empty or not unread or is_flapping:
         return
-    is_manual, gone_at = uses_manual_assignment(facts), last_member_left_at(facts)
+    is_manual = uses_manual_assignment(facts)
+    gone_at = last_member_left_at(facts)
     if is_manual and (stuck_partitions(facts) or not all(is_stalled(part, facts.now) for part in unread)):
         return
     read_at = max((part.moves[-1].at for part in unread if part.moves), default=None)

@@ -157,7 +157,8 @@ def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionF
 
 def _stuck_without_members(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionFacts, ...]]:
     """Find the stalls of members that hung or crashed until they left, and of a consumer that never joins."""
-    parts, now = facts.parts, facts.now
+    parts = facts.parts
+    now = facts.now
     if uses_manual_assignment(facts):
         stalled = [part for part in parts if is_stalled(part, now)]
         advanced = _advanced_since_stall(parts, stalled, now) if stalled else []
@@ -200,5 +201,6 @@ def _advanced_since_stall(
     parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts], now: float
 ) -> list[PartitionFacts]:
     """Return the member's other partitions that were committed after the stalled ones stopped."""
-    since, excluded = max(part.stalled_since(now) or now for part in stalled), set(stalled)
+    since = max(part.stalled_since(now) or now for part in stalled)
+    excluded = set(stalled)
     return [part for part in parts if part.moves and part.moved_at > since and part not in excluded]

@@ -51,7 +51,8 @@ def throughput_if_falling_behind(parts: Sequence[PartitionFacts], now: float) ->
     lags = [_lag_at(parts, at) for at in _evenly_spaced(timestamps)]
     if any(after <= before for before, after in pairwise(lags)):
         return None
-    first, last = timestamps[0], timestamps[-1]
+    first = timestamps[0]
+    last = timestamps[-1]
     read = (_total_committed_at(parts, last) - _total_committed_at(parts, first)) / (last - first)
     written = read + (lags[-1] - lags[0]) / (last - first)
     if lags[-1] - lags[0] <= written * max(pauses):
@@ -66,15 +67,16 @@ def throughput_if_falling_behind(parts: Sequence[PartitionFacts], now: float) ->
 
 def _throughput_from_rare_commits(parts: Sequence[PartitionFacts], now: float) -> MemberThroughput | None:
     """Compare the latest commits with the current produce rate, if they are too far apart for the window."""
-    written, read, is_lagging = 0.0, 0.0, False
+    written = 0.0
+    read = 0.0
+    is_lagging = False
     for part in parts:
         if (pause_s := part.usual_pause_s) is None or pause_s < WINDOW_S / MIN_COMMITS:
             return None
-        first, last = part.moves[-MIN_COMMITS], part.moves[-1]
-        written, read = (
-            written + written_per_s(part),
-            read + (last.offset - first.offset) / max(pause_s, last.at - first.at),
-        )
+        first = part.moves[-MIN_COMMITS]
+        last = part.moves[-1]
+        written = written + written_per_s(part)
+        read = read + (last.offset - first.offset) / max(pause_s, last.at - first.at)
         written_at = part.unread and part.unread.at
         is_lagging |= written_at is not None and now - written_at >= max(WINDOW_S, 2 * pause_s)
     return MemberThroughput(written, read, None) if is_lagging and 0 < read < _SLOW_SHARE * written else None
@@ -119,7 +121,8 @@ def written_per_s(part: PartitionFacts) -> float:
     """Return the partition's average produce rate over the known history, in records per second."""
     if len(part.ends) < 2:
         return 0.0
-    first, last = part.ends[0], part.ends[-1]
+    first = part.ends[0]
+    last = part.ends[-1]
     return max(0.0, last.offset - first.offset) / max(1e-3, last.at - first.at)
 
 

@@ -82,7 +82,8 @@ def _slow_members(facts: GroupFacts) -> list[SlowMember]:
     """
     if flapping_members(facts.rosters, facts.now):
         return []
-    found, stuck_parts = [], stuck_partitions(facts)
+    found = []
+    stuck_parts = stuck_partitions(facts)
     without_members = [list(facts.parts)] if uses_manual_assignment(facts) else []
     for parts in partitions_by_member(facts) if facts.members else without_members:
         active = [part for part in parts if part.transaction is None and written_per_s(part) > 0]
@@ -119,7 +120,8 @@ def _load_by_topic(facts: GroupFacts) -> Mapping[str, TopicLoad]:
 
 def _is_hot(facts: GroupFacts, part: PartitionFacts) -> bool:
     """Return whether the partition has a disproportionate share of its topic's writes and lag."""
-    load, written = _load_by_topic(facts)[part.topic], written_per_s(part)
+    load = _load_by_topic(facts)[part.topic]
+    written = written_per_s(part)
     if load.partitions < 2:
         return False
     others = (load.written - written) / (load.partitions - 1)
@@ -162,7 +164,8 @@ def _slow_members_finding(facts: GroupFacts, behind: Sequence[SlowMember], cause
     """Build a `too-slow` or `too-few-members` finding from the combined rates of the slow members."""
     written = sum(member.pace.written for member in behind)
     read = sum(member.pace.read for member in behind)
-    members, partitions = len(facts.members), len(_active_partitions(facts))
+    members = len(facts.members)
+    partitions = len(_active_partitions(facts))
     needed = None
     if cause is LagCause.TOO_FEW_MEMBERS and read > 0:
         needed = max(members + 1, math.ceil(members * written / read))

@@ -80,7 +80,8 @@ class GroupCommitPatterns(NamedTuple):
         """Add to one sample of an empty group when it stopped, and how long an overdue offset has stood still."""
         if (active := self.stop(now := detail.read_at or 0.0)) is None:
             return detail
-        detail, overdue_s = replace(detail, stopped_at=active.at, assigned_topics=active.topics), 0.0
+        detail = replace(detail, stopped_at=active.at, assigned_topics=active.topics)
+        overdue_s = 0.0
         for part in consumed_partitions(detail):
             if (pattern := self.of.get((part.topic, part.index))) and pattern.offset == part.committed:
                 stall = Stall(min(now - pattern.moved_at, part.behind_s or 0.0), pattern.paused_s)
@@ -180,7 +181,8 @@ class CommitPatternQueue:
     def offer(self, details: Iterable[GroupDetail]) -> None:
         """Queue the groups whose commit log is needed, and drop those that have recovered."""
         for detail in details:
-            name, is_late = detail.name, is_far_behind(detail)
+            name = detail.name
+            is_late = is_far_behind(detail)
             if not stopped_before_monitoring(detail):
                 self._stopped.pop(name, None)
             elif len(self._stopped) < MAX_STOPPED_GROUPS:

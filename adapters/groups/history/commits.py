@@ -97,8 +97,10 @@ class CommitColumns:
 
         Of two commits, the one written later wins, regardless of when it took effect.
         """
-        log, written = self._log[::-1], self._written[::-1]
-        order, newest = [], -1
+        log = self._log[::-1]
+        written = self._written[::-1]
+        order = []
+        newest = -1
         for index in sorted(range(len(log)), key=log.__getitem__):
             if written[index] >= newest:
                 order.append(index)

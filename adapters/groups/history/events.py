@@ -60,8 +60,10 @@ def _generation_events(generations: Sequence[Generation]) -> Iterator[GroupEvent
         if kind in (GroupEventKind.DELETED, GroupEventKind.CREATED):
             yield GroupEvent(generation.at_ms, kind)
         else:
-            members, before = generation.members, None if last is None else last.members
-            known, now = _member_ids(before), _member_ids(members)
+            members = generation.members
+            before = None if last is None else last.members
+            known = _member_ids(before)
+            now = _member_ids(members)
             yield GroupEvent(
                 generation.at_ms,
                 kind,

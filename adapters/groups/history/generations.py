@@ -52,7 +52,8 @@ def build_generations(
     Of the generations before `whole_offset`, only the last is kept. `is_complete` says that the log was read
     from its start, so that all members are known for the newer protocols.
     """
-    builder, pace = _GenerationBuilder(topics, is_complete=is_complete), StepTimer()
+    builder = _GenerationBuilder(topics, is_complete=is_complete)
+    pace = StepTimer()
     for record in records:
         key = read_key(OFFSETS_TOPIC, record.key)
         if key is not None:

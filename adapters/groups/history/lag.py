@@ -180,16 +180,19 @@ async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupLog) -> fl
         return None  # Lookups by time and fetches at old commits would read tiered storage unasked.
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), GRACE_MS)
     await lags.points_at([past.read_at])
-    lagging, lags.lookup_limit = lags.lagging_at(past.read_at), MAX_SEARCH_LOOKUPS
+    lagging = lags.lagging_at(past.read_at)
+    lags.lookup_limit = MAX_SEARCH_LOOKUPS
     first = max((past.whole_from, *(past.commits[key][0].at_ms for key in lagging)))
-    after, step = past.read_at, _FIRST_STEP_MS
+    after = past.read_at
+    step = _FIRST_STEP_MS
     while lagging and after > first and lags.ends.asked < lags.lookup_limit:
         before = max(first, after - step)
         if not await lags.is_behind(before, lagging):
             return (
                 await _find_transition(lags, lagging, before, after, _BISECTION_STEPS) - lags.grace_ms
             ) / 1000
-        after, step = before, 2 * step
+        after = before
+        step = 2 * step
     return None
 
 
@@ -278,7 +281,8 @@ class _LagCalculator:
 
     def _build_point(self, at_ms: int) -> LagPoint:
         """Build the `LagPoint` for a time whose offsets have already been fetched."""
-        ends, before = self.ends.at(at_ms), self.ends.at(at_ms - self.grace_ms)
+        ends = self.ends.at(at_ms)
+        before = self.ends.at(at_ms - self.grace_ms)
         positions = self._positions_at(at_ms)
         unread = {
             key: self._next_records.after(PartitionOffset(*key, offset)) for key, offset in positions.items()

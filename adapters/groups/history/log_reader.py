@@ -118,12 +118,14 @@ class _BackwardReader:
     async def run(self, since_ms: float) -> None:
         """Read backwards until the start of the log, the time `since_ms` or a limit is reached."""
         until = working_time() + self._limits.most_s
-        scan, start = self._scan, self._location.start
+        scan = self._scan
+        start = self._location.start
         while scan.position > start and (scan.whole_from is None or scan.whole_from > since_ms):
             if self._bytes >= self._limits.most_bytes:
                 self._reason = f"only the newest {format_limit(self._limits.most_bytes)} of the log were read"
                 return
-            end, before = scan.position, self._bytes
+            end = scan.position
+            before = self._bytes
             wanted = min(_FETCH_BYTES, self._limits.most_bytes - before)
             first = max(start, end - max(1, int(wanted / self._bytes_per_offset)))
             try:

@@ -57,7 +57,8 @@ class LogScan:
 
     def commits(self) -> Steps[dict[TopicPartition, Commits]]:
         """Return each partition's commits from where the log is complete, including the one in effect at that point."""
-        found, pace = {}, StepTimer()
+        found = {}
+        pace = StepTimer()
         for key, columns in self._commits.items():
             found[decode_commit_key(key)] = columns.commits(self.whole_offset)
             if pace.is_over():
@@ -85,7 +86,8 @@ class LogScan:
     def skip_to(self, offset: int) -> None:
         """Move the position back to `offset`, marking the skipped offsets as a gap."""
         if self._next > offset:
-            self._next, self._has_gap = offset, True
+            self._next = offset
+            self._has_gap = True
 
     def _check_gap(self, batch: RecordBatch) -> None:
         """Extend the complete part of the log to include this batch, or note that compaction has left a gap."""
@@ -95,7 +97,8 @@ class LogScan:
         is_next = batch.last_offset + 1 == self._next
         self._has_gap = not is_next or count != batch.last_offset - batch.base_offset + 1
         if not self._has_gap:
-            self.whole_offset, self.whole_from = batch.base_offset, batch.max_timestamp
+            self.whole_offset = batch.base_offset
+            self.whole_from = batch.max_timestamp
         elif is_next and self.whole_from is None:
             # Nothing was written since.
             self.whole_from = batch.max_timestamp
@@ -114,7 +117,9 @@ class LogScan:
         body = decompress_records(data, batch) if batch.codec and batch.magic > 1 else None
         if body is not None and self._encoded_name not in body:
             return
-        is_committed, offset, at_ms = True, -1, -1
+        is_committed = True
+        offset = -1
+        at_ms = -1
         if batch.is_transactional:
             # Only finished transactions are compacted, and their aborted records are removed at once.
             is_committed, offset, at_ms = self._markers.get(
@@ -126,7 +131,8 @@ class LogScan:
             if raw.key is None or not raw.key.startswith(self._encoded_name, 2):
                 continue
             if not batch.is_transactional:
-                offset, at_ms = raw.offset, raw.timestamp or -1
+                offset = raw.offset
+                at_ms = raw.timestamp or -1
             if raw.key[:2] not in _COMMIT_KEYS:
                 self._iter_records.append(GroupMetadataRecord(offset, at_ms, raw.key, raw.value))
             elif raw.value is None:

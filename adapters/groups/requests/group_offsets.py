@@ -117,7 +117,8 @@ def decode_offsets(
 def _read_group(wire: WireReader, version: int, group: str) -> Steps[CommittedOffsets | RequestError]:
     """Decode one group's committed offsets, or its error, from an OffsetFetch response."""
     offsets: CommittedOffsets = {}
-    head, pace = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN, StepTimer()
+    head = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN
+    pace = StepTimer()
     usual_tail = _USUAL_FLEXIBLE_TAIL if wire.is_flexible else _USUAL_TAIL
     for _ in range(wire.array_length(item_bytes=2)):
         topic = wire.string()
@@ -125,7 +126,8 @@ def _read_group(wire: WireReader, version: int, group: str) -> Steps[CommittedOf
             index, offset, *_epoch = head.unpack_from(wire.data, wire.position)
             wire.position += head.size
             if wire.data[wire.position : wire.position + len(usual_tail)] == usual_tail:
-                wire.position, code = wire.position + len(usual_tail), 0
+                wire.position = wire.position + len(usual_tail)
+                code = 0
             else:
                 wire.nullable_string()
                 code = wire.int16()

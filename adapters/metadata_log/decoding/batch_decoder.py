@@ -77,7 +77,10 @@ class _BatchDecoder:
 
     def run(self) -> Steps[None]:
         """Decode all records and append their changes, yielding to the event loop."""
-        pace, position, runs, topics = StepTimer(), 0, self._runs, self._topics
+        pace = StepTimer()
+        position = 0
+        runs = self._runs
+        topics = self._topics
         while self._remaining > 0:
             if (taken := runs.collect(position, self._remaining)) is not None:
                 count, position = taken
@@ -218,7 +221,8 @@ def _parse_frame(data: bytes, position: int, after_length: int, end: int) -> tup
     size, cursor = _read_zigzag(data, cursor)
     if size < 0 or cursor + size + 1 != end or data[end - 1]:
         raise ValueError("a record's length does not match its value")
-    kind, version = data[cursor + 1], data[cursor + 2]
+    kind = data[cursor + 1]
+    version = data[cursor + 2]
     body = cursor + 3
     if data[cursor] != _FRAME_VERSION or body > end - 1:
         raise ValueError("a record has an unknown frame version")
@@ -237,7 +241,8 @@ def _read_zigzag(data: bytes, position: int) -> tuple[int, int]:
         if second > 0x7F:
             value, position = uvarint(data, position - 1)
         else:
-            value, position = value + (second - 1 << 7), position + 1
+            value = value + (second - 1 << 7)
+            position = position + 1
     return (value >> 1) ^ -(value & 1), position
 
 

@@ -75,7 +75,10 @@ def _read_listeners(wire: WireReader) -> tuple[RegisteredListener, ...]:
     """Read the array of endpoints in a broker or controller registration."""
     listeners = []
     for _ in range(wire.array_length(item_bytes=7)):
-        name, host, port, protocol = wire.string(), wire.string(), wire.int16() & 0xFFFF, wire.int16()
+        name = wire.string()
+        host = wire.string()
+        port = wire.int16() & 0xFFFF
+        protocol = wire.int16()
         wire.tags()
         listeners.append(RegisteredListener(name, host, port, protocol))
     return tuple(listeners)
@@ -94,10 +97,12 @@ def _read_register_broker(wire: WireReader, version: int) -> MetadataChange:
     broker = wire.int32()
     if version >= 2:
         wire.boolean()
-    incarnation, epoch = wire.take(_UUID), wire.int64()
+    incarnation = wire.take(_UUID)
+    epoch = wire.int64()
     listeners = _read_listeners(wire)
     _skip_features(wire)
-    rack, is_fenced = wire.nullable_string(), wire.boolean()
+    rack = wire.nullable_string()
+    is_fenced = wire.boolean()
     is_shutting_down = wire.boolean() if version >= 1 else False
     _read_tagged_fields(wire)
     return BrokerRegistered(broker, epoch, incarnation, listeners, rack, is_fenced, is_shutting_down)
@@ -105,7 +110,8 @@ def _read_register_broker(wire: WireReader, version: int) -> MetadataChange:
 
 def _read_unregister_broker(wire: WireReader, _version: int) -> MetadataChange:
     """Decode an UnregisterBrokerRecord."""
-    broker, _ = wire.int32(), wire.int64()
+    broker = wire.int32()
+    _ = wire.int64()
     _read_tagged_fields(wire)
     return BrokerUnregistered(broker)
 
@@ -115,7 +121,8 @@ def _make_fencing_reader(is_fenced: bool) -> BodyReader:
 
     def read(wire: WireReader, _version: int) -> MetadataChange:
         """Decode a FenceBrokerRecord or UnfenceBrokerRecord into a broker state change."""
-        broker, _ = wire.int32(), wire.int64()
+        broker = wire.int32()
+        _ = wire.int64()
         _read_tagged_fields(wire)
         return BrokerStateChanged(broker, is_fenced, None)
 
@@ -124,7 +131,8 @@ def _make_fencing_reader(is_fenced: bool) -> BodyReader:
 
 def _read_registration_change(wire: WireReader, _version: int) -> MetadataChange:
     """Decode the fencing and controlled shutdown flags of a BrokerRegistrationChangeRecord."""
-    broker, _ = wire.int32(), wire.int64()
+    broker = wire.int32()
+    _ = wire.int64()
     tags = _read_tagged_fields(wire)
     fenced = int.from_bytes(tags.get(0, b"\0"), "big", signed=True)
     shutting_down = int.from_bytes(tags.get(1, b"\0"), "big", signed=True)
@@ -144,14 +152,17 @@ def _read_config(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a ConfigRecord, masking sensitive values."""
     code = _read_int8(wire)
     resource_type = _CONFIG_TYPES.get(code, f"type {code}")
-    resource_name, name, value = wire.string(), wire.string(), wire.nullable_string()
+    resource_name = wire.string()
+    name = wire.string()
+    value = wire.nullable_string()
     _read_tagged_fields(wire)
     return ConfigSet(resource_type, resource_name, name, redact_value(resource_type, name, value))
 
 
 def _read_feature_level(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a FeatureLevelRecord."""
-    name, level = wire.string(), wire.int16()
+    name = wire.string()
+    level = wire.int16()
     _read_tagged_fields(wire)
     return FeatureSet(name, level)
 
@@ -167,10 +178,13 @@ def _read_client_quota(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a ClientQuotaRecord as a config change of a user, client ID or IP address."""
     entity: dict[str, str | None] = {}
     for _ in range(wire.array_length(item_bytes=3)):
-        kind, name = wire.string(), wire.nullable_string()
+        kind = wire.string()
+        name = wire.nullable_string()
         wire.tags()
         entity[kind] = name
-    key, raw, is_removed = wire.string(), wire.take(8), wire.boolean()
+    key = wire.string()
+    raw = wire.take(8)
+    is_removed = wire.boolean()
     _read_tagged_fields(wire)
     value = None if is_removed else f"{_unpack_float64(raw):.15g}"
     resource_type = next((kind for kind in ("user", "client-id", "ip") if kind in entity), "user")
@@ -181,7 +195,8 @@ def _read_client_quota(wire: WireReader, _version: int) -> MetadataChange:
 
 def _read_scram_credential(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a UserScramCredentialRecord as a masked config change, skipping the salt, keys and iterations."""
-    user, mechanism = wire.string(), _read_int8(wire)
+    user = wire.string()
+    mechanism = _read_int8(wire)
     for _ in range(3):
         length, wire.position = uvarint(wire.data, wire.position)
         wire.position += max(0, length - 1)
@@ -192,15 +207,22 @@ def _read_scram_credential(wire: WireReader, _version: int) -> MetadataChange:
 
 def _read_remove_scram_credential(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a RemoveUserScramCredentialRecord as the removal of a user's config."""
-    user, mechanism = wire.string(), _read_int8(wire)
+    user = wire.string()
+    mechanism = _read_int8(wire)
     _read_tagged_fields(wire)
     return ConfigSet("user", user, _SCRAM.get(mechanism, f"SCRAM #{mechanism}"), None)
 
 
 def _read_acl(wire: WireReader, _version: int) -> MetadataChange:
     """Decode an AccessControlEntryRecord into the ACL's ID and description."""
-    acl_id, resource, name, pattern = wire.take(_UUID), _read_int8(wire), wire.string(), _read_int8(wire)
-    principal, host, operation, permission = wire.string(), wire.string(), _read_int8(wire), _read_int8(wire)
+    acl_id = wire.take(_UUID)
+    resource = _read_int8(wire)
+    name = wire.string()
+    pattern = _read_int8(wire)
+    principal = wire.string()
+    host = wire.string()
+    operation = _read_int8(wire)
+    permission = _read_int8(wire)
     _read_tagged_fields(wire)
     description = format_acl_record(
         principal,

@@ -99,7 +99,8 @@ def read_partition_change(data: bytes, position: int, end: int) -> PartitionChan
 def _read_adding_replicas(data: bytes, position: int, end: int) -> int:
     """Return the number of the replica set that a PartitionChange record adds. Few records add any."""
     _, position = uvarint(data, position)
-    tag, value = _NO_TAG, b""
+    tag = _NO_TAG
+    value = b""
     while tag != _ADDING_TAG:
         tag, value, position = _read_tagged_field(data, position, end, tag)
     return replica_set_number(_read_id_array(value, 0)[0] or b"")
@@ -169,7 +170,8 @@ def _read_tagged_field(data: bytes, position: int, end: int, last: int) -> tuple
 
     Raises ValueError if the field is truncated or its number is not higher than `last`.
     """
-    tag, size = data[position], data[position + 1]
+    tag = data[position]
+    size = data[position + 1]
     position += 2
     if tag > 0x7F or size > 0x7F:
         tag, position = uvarint(data, position - 2)

@@ -71,9 +71,11 @@ class PartitionRunDecoder:
         (kind_at, kind), (second_at, second), (third_at, third) = shape.marks
         if (data[start + kind_at], data[start + second_at], data[start + third_at]) != (kind, second, third):
             return None
-        stride, lookahead = shape.stride, self._lookahead
+        stride = shape.stride
+        lookahead = self._lookahead
         until = min(start + stride * (lookahead if lookahead < most else most), len(data) - stride + 1)
-        lengths, kinds = data[start:until:stride], data[start + kind_at : until + kind_at : stride]
+        lengths = data[start:until:stride]
+        kinds = data[start + kind_at : until + kind_at : stride]
         rows = len(lengths) - max(len(lengths.lstrip(lengths[:1])), len(kinds.lstrip(kinds[:1])))
         self._lookahead = min(max(_MIN_LOOKAHEAD, 2 * rows), _MAX_LOOKAHEAD)
         end = start + rows * stride
@@ -83,7 +85,9 @@ class PartitionRunDecoder:
 
     def flush(self) -> list[PartitionRun | bytes]:
         """Decode and clear the collected runs. Records that must be decoded individually are returned as raw bytes."""
-        runs, self._runs, self.rows = self._runs, {}, 0
+        runs = self._runs
+        self._runs = {}
+        self.rows = 0
         decoded = [part for same_layout in runs.values() for part in self._decode_runs(same_layout)]
         if len(runs) > 1:
             decoded.sort(key=itemgetter(0))
@@ -107,7 +111,8 @@ class PartitionRunDecoder:
         if columns is None:
             return self._bisect(runs)
         indexes, *table = columns
-        numbers, starts = memoryview(indexes).cast("i"), [0, *accumulate(sizes)]
+        numbers = memoryview(indexes).cast("i")
+        starts = [0, *accumulate(sizes)]
         lowest = [numbers[start] for start in starts[:-1]]
         is_possible = min(lowest) >= 0 and max(map(add, lowest, sizes)) <= MAX_TOPIC_PARTITIONS
         if not (is_possible and indexes == b"".join(map(ascending, sizes, lowest))):

@@ -31,7 +31,8 @@ class TornWriteError(CorruptLogBatchError):
 
 def verified_parts(data: bytes, offset: int = 0, *, is_whole: bool) -> Iterator[RecordBatch | DamagedRange]:
     """Yield the batches and damaged ranges in order. With `is_whole`, an unfinished last batch is damage."""
-    position, size = 0, WINDOW_BYTES
+    position = 0
+    size = WINDOW_BYTES
     while position < len(data):
         end = min(position + size, len(data))
         is_last = end == len(data)
@@ -43,7 +44,9 @@ def verified_parts(data: bytes, offset: int = 0, *, is_whole: bool) -> Iterator[
         if is_last:
             return
         if found.batches:
-            position, offset, size = found.batches[-1].end, found.batches[-1].last_offset + 1, WINDOW_BYTES
+            position = found.batches[-1].end
+            offset = found.batches[-1].last_offset + 1
+            size = WINDOW_BYTES
         else:
             size *= 4
 
@@ -137,10 +140,12 @@ class SnapshotReader:
 
     def read(self, piece: bytes | memoryview) -> Iterator[LogBatch]:
         """Yield the batches that this slice completes. Raises `CorruptLogBatchError`."""
-        data, position = self._pending + piece, 0
+        data = self._pending + piece
+        position = 0
         for part in _snapshot_parts(data, self._offset):
             batch = to_log_batch(data, part)
-            position, self._offset = part.end, batch.last_offset + 1
+            position = part.end
+            self._offset = batch.last_offset + 1
             self._has_footer = batch.is_control and batch.records.startswith(_FOOTER_KEY, _FOOTER_KEY_AT)
             yield batch
         self._pending = data[position:]

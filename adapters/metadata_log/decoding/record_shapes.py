@@ -85,7 +85,8 @@ class RowLayout:
 
         `topics` holds the expected topic ID of each row.
         """
-        stride, rows = self.stride, len(block) // self.stride
+        stride = self.stride
+        rows = len(block) // self.stride
         if not (
             all(block[offset::stride] == byte * rows for offset, byte in self._fixed)
             and all(block[self._topic + byte :: stride] == topics[byte::_UUID] for byte in range(_UUID))
@@ -96,10 +97,8 @@ class RowLayout:
             big_endian_column(block, offset, stride)
             for offset in (self._index, *range(self._numbers, self._numbers + _LEADER_FIELDS_BYTES, _INT))
         )
-        replicas, isr = (
-            self._replica_set_column(block, self._arrays[0], self._replicas),
-            self._isr_column(block, runs),
-        )
+        replicas = self._replica_set_column(block, self._arrays[0], self._replicas)
+        isr = self._isr_column(block, runs)
         return index, leader, epoch, replicas, isr, _UNREPORTED * rows, version
 
     def _has_expected_lengths(self, block: bytes, runs: Sequence[ShapedRows], rows: int) -> bool:
@@ -165,7 +164,8 @@ class RecordShape:
         self, head: bytes, length_width: int, delta_width: int, middle: bytes, counts: _Counts
     ) -> None:
         replicas, self.in_sync, directories = counts
-        value_length, delta_more = middle[1:-_FRAME], max(0, _VARINT_WIDTH - delta_width)
+        value_length = middle[1:-_FRAME]
+        delta_more = max(0, _VARINT_WIDTH - delta_width)
         attributes = head[length_width:]
         self.form: Final = _form(
             attributes, delta_width + delta_more, middle[-_FRAME:], replicas, directories
@@ -233,7 +233,8 @@ def partition_record_shape(data: bytes, frame: RecordParts) -> RecordShape | Non
         directories = data[tail] - 1 if data[frame.body - 1] >= _WITH_DIRECTORIES else -1
     except IndexError:
         return None
-    head, middle = data[frame.start : frame.delta], data[frame.after_delta : frame.body]
+    head = data[frame.start : frame.delta]
+    middle = data[frame.after_delta : frame.body]
     is_usual = frame.length <= _VARINT_WIDTH and len(middle) <= 1 + _VARINT_WIDTH + _FRAME and middle[0] == 1
     if not (is_usual and 0 <= in_sync <= replicas <= _MAX_ARRAY_LENGTH and directories <= _MAX_ARRAY_LENGTH):
         return None
@@ -271,7 +272,8 @@ class TopicRecordDecoder:
 
     def learn(self, frame: RecordParts, topic: TopicCreated) -> None:
         """Remember the layout of a decoded Topic record, for later records of the same length."""
-        start, name = frame.start, frame.end - 2 - _UUID - len(topic.name.encode())
+        start = frame.start
+        name = frame.end - 2 - _UUID - len(topic.name.encode())
         between = self._data[frame.after_delta : name]
         self._layouts[self._data[start : start + _VARINT_WIDTH]] = (
             frame.after_delta - start, name - start, between, frame.end - start,

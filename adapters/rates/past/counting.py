@@ -47,7 +47,8 @@ class StepCounts(NamedTuple):
 
 def count_partition(search: PartitionSearch, boundaries: Sequence[int]) -> StepCounts:
     """Count a partition's messages per step. Between known offsets that are further apart, they are spread evenly."""
-    steps, index = len(boundaries) - 1, search.index
+    steps = len(boundaries) - 1
+    index = search.index
     counts = StepCounts([0.0] * steps, [int(Doubt.UNREAD)] * steps)
     if index is None:
         return counts

@@ -160,7 +160,8 @@ class TrafficHistory:
         """Mark the partitions that are or may be compacted, and return the topics that are known not to be tiered."""
         names = [topic.name for topic in query.topics]
         keys = (_CLEANUP_POLICY, *TIERING_NAMES)
-        doubts, local = dict.fromkeys(names, Doubt.UNKNOWN_CONFIG), set()
+        doubts = dict.fromkeys(names, Doubt.UNKNOWN_CONFIG)
+        local = set()
         with suppress(AdapterError):
             for name, configs in (await self._client.configs_of_topics(names, keys)).items():
                 if isinstance(configs, AdapterError) or _CLEANUP_POLICY not in configs:
@@ -179,7 +180,9 @@ class TrafficHistory:
         """Search all leaders side by side, so that a slow one delays only its own partitions."""
         shares: defaultdict[int, dict[TopicPartition, PartitionSearch]] = defaultdict(dict)
         for key, search in searches.items():
-            leader, search.error, search.searched = leaders.leader(key), None, 0
+            leader = leaders.leader(key)
+            search.error = None
+            search.searched = 0
             if leader == NO_LEADER:
                 search.error = str(leaders.error(key))
             elif leader in query.skipped_brokers:

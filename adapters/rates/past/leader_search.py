@@ -126,7 +126,8 @@ class LeaderSearch:
 
     async def _has_too_many_active(self, lookup: TimeLookup, since_ms: int) -> bool:
         """Return whether the allowance cannot give each active partition steps that are short enough to draw."""
-        indexes, keys = self._indexes, list(self._indexes)
+        indexes = self._indexes
+        keys = list(self._indexes)
         if self._allowance is None or COARSE_LOOKUPS * len(keys) <= self._allowance:
             return False
         # A sample settles a clear case, and leaves the budget for reading fewer topics.
@@ -150,7 +151,8 @@ class LeaderSearch:
         On a budget, partitions get 8 steps first, and those of uneven topics then 16, which a mark needs.
         The cheap partitions get both before the others get any. `first_topics` get their 8 steps before the rest.
         """
-        times, indexes = search_order(boundaries), self._indexes
+        times = search_order(boundaries)
+        indexes = self._indexes
         if self._allowance is not None:
             yield times[0], list(indexes)
             many = LARGE_BATCHES_FROM_PER_S * (boundaries[-1] - times[0]) / 1000
@@ -230,7 +232,8 @@ class LeaderSearch:
             if size <= 0:
                 search.errors.update(dict.fromkeys(keys, _AllowanceSpentError()))
                 break
-            batch, keys = keys[:size], keys[size:]
+            batch = keys[:size]
+            keys = keys[size:]
             self.lookups += 0 if is_free else len(batch)
             found, errors = await self._broker.search(batch, at)
             if self._allowance is not None and not is_free:

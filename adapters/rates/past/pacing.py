@@ -53,7 +53,8 @@ class PacedBroker:
         self.was_strained = False
         """Whether a response has failed, or has taken a large part of the budget by itself."""
         self._automatic_lookups = 0
-        self._may_be_busy, self._waits_left = True, 40
+        self._may_be_busy = True
+        self._waits_left = 40
         self._pool = pool
         self._timeout_s = timeout_s
         self._is_diagnosed_slow = is_diagnosed_slow
@@ -104,7 +105,8 @@ class PacedBroker:
     async def wait_for_own_work(self) -> None:
         """Wait while this process is busy, as at startup. It would read responses late, which wastes the budget."""
         while self._may_be_busy and self._waits_left:
-            cpu_s, self._waits_left = time.process_time(), self._waits_left - 1
+            cpu_s = time.process_time()
+            self._waits_left = self._waits_left - 1
             await asyncio.sleep(0.1)
             self._may_be_busy = time.process_time() - cpu_s > _CALM_CPU_S
 
@@ -121,7 +123,8 @@ class PacedBroker:
             sent_at = time.monotonic()
             await search_offsets(link, by_topic, at, search)
         except AdapterError as error:
-            self.batch_size, self._slow_until = MIN_BATCH, time.monotonic() + _SLOW_FOR_S
+            self.batch_size = MIN_BATCH
+            self._slow_until = time.monotonic() + _SLOW_FOR_S
             self.was_strained = True
             return error
         elapsed_s = time.monotonic() - sent_at

@@ -19,8 +19,11 @@ class TimeIndex:
     __slots__ = ("_idle_since", "_offsets", "_times", "_timestamps", "end", "first")
 
     def __init__(self, first: int, end: int) -> None:
-        self.first, self.end = first, end
-        self._times, self._offsets, self._timestamps = array("q"), array("q"), array("q")
+        self.first = first
+        self.end = end
+        self._times = array("q")
+        self._offsets = array("q")
+        self._timestamps = array("q")
         self._idle_since = inf if end > first else -inf
 
     def __len__(self) -> int:
@@ -32,7 +35,8 @@ class TimeIndex:
             return TimeIndex(first, end)
         if end > self.end:
             self._idle_since = inf
-        self.first, self.end = first, end
+        self.first = first
+        self.end = end
         return self
 
     def add(self, at_ms: int, found: OffsetAndTimestamp | None) -> None:

@@ -107,7 +107,8 @@ class MetricsEndpoint:
         await asyncio.wait([self._in_flight], timeout=timeout_s)
         if not self._in_flight.done():
             raise NoResponseError(f"{_shown(self._url)}: no response within {timeout_s:g} s")
-        outcome, self._in_flight = self._in_flight.result(), None
+        outcome = self._in_flight.result()
+        self._in_flight = None
         return self._unwrap(outcome)
 
     async def fetch_parsed(self, jolokia_body: bytes, parse: Callable[[str], T]) -> T:

@@ -54,7 +54,8 @@ class BusyTopics:
                 self._add_topics(topic for topic in topics if topic.name not in self.tracks)
         visible = tuple(name for name in dict.fromkeys(watched) if topics.get(name) is not None)
         if visible != self.visible:
-            self.visible, self.is_changed = visible, True
+            self.visible = visible
+            self.is_changed = True
         missing = (topics.get(name) for name in visible if name not in self.tracks)
         self._add_topics(topic for topic in missing if topic is not None)
 

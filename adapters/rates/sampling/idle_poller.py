@@ -129,7 +129,8 @@ class IdleTopicsPoller(Poller):
 
         Batches from the previous cycle are reused unless the topics or the hot topics have changed.
         """
-        turns, first = self._rates.turns, self._cursor.row
+        turns = self._rates.turns
+        first = self._cursor.row
         if self._batches_key[0] is not topics or self._batches_key[1] is not turns:
             self._batches_key = (topics, turns)
             self._batches.clear()
@@ -216,8 +217,10 @@ class IdleTopicsPoller(Poller):
 
     def _apply_result(self, result: IdleCheckResult) -> None:
         """Record which topics are idle or unknown, and promote the topics with traffic to hot topics."""
-        rates, store = self._rates, self._rates.store
-        at, clock = time.time(), time.monotonic()
+        rates = self._rates
+        store = self._rates.store
+        at = time.time()
+        clock = time.monotonic()
         hot = rates.hot.tracks
         for name, since in result.still:
             if name not in hot:
@@ -240,7 +243,9 @@ def _digests(exchanges: list[_Exchange]) -> tuple[int, int]:
 
 def _collect_offsets(response: EndOffsets, at: float, sample: OffsetSample) -> Steps[None]:
     """Copy the error-free end offsets of a response into a sample, yielding to the event loop."""
-    pace, rows, offsets = StepTimer(), response.rows, response.offsets
+    pace = StepTimer()
+    rows = response.rows
+    offsets = response.offsets
     for name, first, end in rows.topics:
         if any(rows.errors[first:end]):
             known = [row for row in range(first, end) if not rows.errors[row]]

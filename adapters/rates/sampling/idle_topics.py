@@ -110,9 +110,12 @@ class IdleTopics:
 
         Yields to the event loop, and appends the result to `verdict`.
         """
-        moved, still, unsure = list[ActivatedTopic](), list[tuple[str, float]](), list[str]()
+        moved = list[ActivatedTopic]()
+        still = list[tuple[str, float]]()
+        unsure = list[str]()
         for number, (name, current) in enumerate(look.items(), 1):
-            previous, self._known[name] = self._known.get(name), current
+            previous = self._known.get(name)
+            self._known[name] = current
             if NOT_REPORTED in current[1:]:
                 unsure.append(name)
                 if previous is not None and NOT_REPORTED not in previous[1:]:
@@ -164,7 +167,8 @@ class IdleTopics:
 def _tracker_from_samples(topic: Topic, previous: array[int], current: array[int]) -> TopicRateTracker:
     """Create a rate tracker for a topic, initialised from two consecutive samples."""
     track = TopicRateTracker(topic)
-    previous_at, at = previous[0] / _MICRO, current[0] / _MICRO
+    previous_at = previous[0] / _MICRO
+    at = current[0] / _MICRO
     for index, (before, after) in enumerate(zip(previous[1:], current[1:], strict=True)):
         if before >= 0 and after >= 0:
             track.set_baseline(index, before, previous_at)

@@ -80,7 +80,8 @@ class LeaderBatch:
 
     def fail(self) -> None:
         """Mark all partitions of this batch as not sampled."""
-        self._rows, self._unchanged_at = None, None
+        self._rows = None
+        self._unchanged_at = None
         for track, indexes in self._parts:
             track.fail(indexes)
 
@@ -104,13 +105,16 @@ class LeaderBatch:
 
         Rows with an error do not count as samples.
         """
-        pace, bound, failed = StepTimer(), list[_TopicRows](), list[tuple[TopicRateTracker, list[int]]]()
+        pace = StepTimer()
+        bound = list[_TopicRows]()
+        failed = list[tuple[TopicRateTracker, list[int]]]()
         self.refusals = {}
         for name, first, end in rows.topics:
             track = self._tracks.get(name)
             if track is None:
                 continue
-            errors, indexes = rows.errors[first:end], rows.indexes[first:end]
+            errors = rows.errors[first:end]
+            indexes = rows.indexes[first:end]
             if any(errors):
                 self.refusals[name] = next(code for code in errors if code)
                 failed.append((track, [index for index, code in zip(indexes, errors, strict=True) if code]))
@@ -125,7 +129,9 @@ class LeaderBatch:
             if pace.is_over():
                 yield
                 pace.restart()
-        self._rows, self._topic_rows, self._failed = rows, tuple(bound), tuple(failed)
+        self._rows = rows
+        self._topic_rows = tuple(bound)
+        self._failed = tuple(failed)
 
 
 def build_leader_batches(tracks: Iterable[TopicRateTracker]) -> Steps[list[LeaderBatch]]:

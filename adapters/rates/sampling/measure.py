@@ -187,14 +187,16 @@ def _topic_rate(topic: Topic, first: _ClusterSample, second: _ClusterSample) -> 
     """Compute a topic's message and byte rates between two samples."""
     leaders = column(topic.table, Column.LEADER)
     led = [(index, leader) for index, leader in enumerate(leaders) if leader >= 0]
-    before, after = first.offsets.get(topic.name, {}), second.offsets.get(topic.name, {})
+    before = first.offsets.get(topic.name, {})
+    after = second.offsets.get(topic.name, {})
     growths = [_growth(before.get(index), after.get(index)) for index, _ in led]
     if not led or None in growths:
         return MeasuredRate(None, None, None)
     messages = sum(rate for rate, _ in filter(None, growths))
     if not messages:
         return MeasuredRate(0.0, 0.0, RateMethod.LOG_GROWTH)
-    sizes_before, sizes_after = first.sizes.get(topic.name, {}), second.sizes.get(topic.name, {})
+    sizes_before = first.sizes.get(topic.name, {})
+    sizes_after = second.sizes.get(topic.name, {})
     keys = [_replica_key(leader, index) for index, leader in led]
     sizes = [_growth(sizes_before.get(key), sizes_after.get(key)) for key in keys]
     return _estimate_byte_rate(messages, [part for part in growths if part is not None], sizes)

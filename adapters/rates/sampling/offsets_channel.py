@@ -98,7 +98,8 @@ class OffsetsChannel:
 
     def reset_failures(self) -> None:
         """Clear the failures of a broker that is known to be gone, so that they do not count when it returns."""
-        self.error, self._failures = None, 0
+        self.error = None
+        self._failures = 0
 
     async def send(self, request: LeaderOffsetsRequest) -> RawOffsetsResponse:
         """Send a request and return the undecoded response. Raises AdapterError, which is also stored in `error`."""
@@ -116,10 +117,12 @@ class OffsetsChannel:
                         ),
                     )
             except AdapterError as error:
-                self.error, self._failed_at = error, time.monotonic()
+                self.error = error
+                self._failed_at = time.monotonic()
                 self._failures += 1
                 raise
-        self.error, self._failures = None, 0
+        self.error = None
+        self._failures = 0
         self.bytes += len(body) + len(data)
         return RawOffsetsResponse(data, version, timing.at, timing.margin_s)
 

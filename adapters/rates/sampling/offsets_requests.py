@@ -37,7 +37,8 @@ def batch_by_leader(
 
     Each batch has at most 5,000 partitions.
     """
-    pace, full = StepTimer(), list[tuple[int, list[tuple[T, Sequence[int]]]]]()
+    pace = StepTimer()
+    full = list[tuple[int, list[tuple[T, Sequence[int]]]]]()
     partial = defaultdict[int, list[tuple[T, Sequence[int]]]](list)
     capacity: dict[int, int] = {}
     for number, (leader, topic, indexes) in enumerate(parts):
@@ -46,7 +47,8 @@ def batch_by_leader(
             if remaining:
                 partial[leader].append((topic, indexes[:remaining]))
             full.append((leader, partial.pop(leader)))
-            indexes, remaining = indexes[remaining:], MAX_PARTITIONS_PER_REQUEST
+            indexes = indexes[remaining:]
+            remaining = MAX_PARTITIONS_PER_REQUEST
         partial[leader].append((topic, indexes))
         capacity[leader] = remaining - len(indexes)
         if not number % _CLOCK_CHECK_INTERVAL and pace.is_over():

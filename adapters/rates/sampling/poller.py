@@ -185,7 +185,8 @@ class RatesPoller(Poller):
         if batched == self._batched:
             return  # Topics of similar rates keep replacing each other on the screen, but all are sampled anyway.
         self.turns = [await run_steps(build_leader_batches(turn)) for turn in turns]
-        self._resting, self._resting_batches = resting, await run_steps(build_leader_batches(tracks))
+        self._resting_batches = await run_steps(build_leader_batches(tracks))
+        self._resting = resting
         self._batched = batched
 
     def _due_batches(self) -> list[LeaderBatch]:
@@ -215,7 +216,8 @@ class RatesPoller(Poller):
         """Refresh `names`, and return the topics that are in the store but no longer in the cluster."""
         if topics is self._indexed_topics:
             return set()
-        self._indexed_topics, self.names = topics, await run_steps(_topic_names(topics))
+        self.names = await run_steps(_topic_names(topics))
+        self._indexed_topics = topics
         return self.store.names() - self.names
 
     async def _sample(self) -> None:
@@ -241,7 +243,8 @@ class RatesPoller(Poller):
 
     async def _sample_leader(self, leader: int, shares: list[LeaderBatch]) -> None:
         """Sample one leader's batches in order, and report any errors. A failure also fails the remaining batches."""
-        channel, where = self.lines.for_broker(leader), broker_location(leader)
+        channel = self.lines.for_broker(leader)
+        where = broker_location(leader)
         error_codes: dict[str, int] = {}
         for number, share in enumerate(shares):
             try:
@@ -274,7 +277,8 @@ class RatesPoller(Poller):
         if self._sleep.has_slept():
             for track in self.hot.tracks.values():
                 track.fail(range(len(track.rates)))
-        at, clock = time.time(), time.monotonic()
+        at = time.time()
+        clock = time.monotonic()
         tick_s = self.period_s() * self.state.pace
         period_s = self.hot.turns * tick_s
         began = self._finished_at if self._finished_at is not None else clock - tick_s
@@ -326,7 +330,8 @@ class RatesPoller(Poller):
         due = self._due_batches()
         is_still = self.hot.turns == 1 and all(share.is_unchanged_since(began) for share in due)
         is_still = is_still and brokers == self._responding
-        self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_still else 0
+        self._responding = brokers
+        self._idle_ticks = self._idle_ticks + 1 if is_still else 0
         if self._idle_ticks <= SETTLED_TICKS:
             return False
         return self._repeated_ticks > 0 or not self.store.shows_traffic

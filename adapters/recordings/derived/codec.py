@@ -78,11 +78,15 @@ class DerivedStateWriter:
         """Encode the changes to groups, connectors and problems since the last call. The result is empty if
         there are none.
         """
-        before, self._previous = self._previous, picture
-        groups, connectors, problems = picture.groups, picture.connectors, picture.problems
+        before = self._previous
+        self._previous = picture
+        groups = picture.groups
+        connectors = picture.connectors
+        problems = picture.problems
         deltas = {}
         if groups is not before.groups or self._pacer.is_behind:
-            stale, offline = tuple(sorted(groups.stale_coordinators)), tuple(sorted(groups.offline))
+            stale = tuple(sorted(groups.stale_coordinators))
+            offline = tuple(sorted(groups.offline))
             groups_header = _GroupsHeader(groups.is_listed, groups.faults, stale, offline)
             details = self._pacer.throttle(groups.details, now)
             deltas[GROUPS] = self._encode_section_delta(
@@ -108,7 +112,8 @@ class DerivedStateWriter:
         """Encode the lists and header of one snapshot, omitting those that have not changed."""
         delta = {name: self._lists[section][name].encode_delta(items, blobs) for name, items in lists.items()}
         if header != self._headers.get(section):
-            self._headers[section], delta[_HEAD] = header, to_plain(header)
+            self._headers[section] = header
+            delta[_HEAD] = to_plain(header)
         return {name: part for name, part in delta.items() if part is not None}
 
     def encode_full(self, blobs: Blobs) -> dict[str, Any]:
@@ -163,7 +168,9 @@ class DerivedState:
     def groups(self) -> GroupsSnapshot:
         """Return the groups snapshot, or `EMPTY_GROUPS` if no groups were recorded."""
         if self._pop_dirty(GROUPS):
-            header, before, listed = self._headers[GROUPS], self._cached.groups, self._listed.items()
+            header = self._headers[GROUPS]
+            before = self._cached.groups
+            listed = self._listed.items()
             snapshot = GroupsSnapshot(
                 before.revision + 1,
                 header.is_listed,

@@ -32,7 +32,8 @@ class ListWriter(Generic[T]):
     """An encoder that writes each version of a list as a delta from the previous version."""
 
     def __init__(self, key: Callable[[T], str], write: Callable[[T], Plain]) -> None:
-        self._key, self._write = key, write
+        self._key = key
+        self._write = write
         self._entries: list[_EncodedItem] = []
         self._by_key: dict[str, _EncodedItem] = {}
 
@@ -42,7 +43,9 @@ class ListWriter(Generic[T]):
         New and changed items are appended to `blobs`.
         """
         pieces: Pieces = []
-        entries, by_key, append_blob = list[_EncodedItem](), dict[str, _EncodedItem](), blob_appender(blobs)
+        entries = list[_EncodedItem]()
+        by_key = dict[str, _EncodedItem]()
+        append_blob = blob_appender(blobs)
         for index, item in enumerate(items):
             key = self._key(item)
             old = self._by_key.get(key)
@@ -55,7 +58,8 @@ class ListWriter(Generic[T]):
             by_key[key] = entry = _EncodedItem(index, item, blob)
             entries.append(entry)
         is_same = pieces == ([[0, len(self._entries)]] if self._entries else [])
-        self._entries, self._by_key = entries, by_key
+        self._entries = entries
+        self._by_key = by_key
         return None if is_same else pieces
 
     def encode_full(self, blobs: Blobs) -> Pieces:
@@ -93,7 +97,8 @@ class ListReader(Generic[T]):
             slots += self._slots[start : start + count]
             if len(slots) > len(self._slots) + len(pieces):
                 raise ValueError("a list delta refers to more items than the previous list has")
-        self._slots, self._items = slots, None
+        self._slots = slots
+        self._items = None
 
     def items(self) -> tuple[T, ...]:
         """Return the decodable items. The same tuple is returned until the next delta."""

@@ -30,7 +30,8 @@ class GroupPacer:
     def throttle(self, details: Mapping[str, GroupDetail], now: float) -> tuple[GroupDetail, ...]:
         """Return all groups, each in its current version if the rate limit allows, or else as it was last recorded."""
         self._credit = min(BURST_S * PARTITIONS_PER_S, self._credit + (now - self._at) * PARTITIONS_PER_S)
-        before, self._at = self._written, now
+        before = self._written
+        self._at = now
         # Sort by name for a stable order, because a reordered list makes a large delta.
         self._written = dict(sorted(details.items()))
         waiting = [
@@ -45,7 +46,8 @@ class GroupPacer:
             if self._credit > 0:
                 self._credit -= 1 + len(details[old.name].parts or ())
             else:
-                self._written[old.name], self.is_behind = old, True
+                self._written[old.name] = old
+                self.is_behind = True
         return tuple(self._written.values())
 
 

@@ -37,7 +37,8 @@ class DirectoryTape:
         started = [
             (at, file.path) for file in files if (at := _read_start_time(file.path, file.at)) is not None
         ]
-        self._start_times, self._paths = [at for at, _ in started], [path for _, path in started]
+        self._start_times = [at for at, _ in started]
+        self._paths = [path for _, path in started]
         self._last = self._open_newest()
 
     def _open_newest(self) -> Recording:

@@ -47,7 +47,8 @@ class RecordingDirectory:
 
     def __init__(self, path: Path, keeping: RecordingRetention) -> None:
         """Create the directory if necessary, and lock it. Raises ConfigError if it cannot be written."""
-        self.path, self.keeping = path, keeping
+        self.path = path
+        self.keeping = keeping
         self.limit_bytes = keeping.bytes
         self._file: RecordingFile | None = None
         self._name_at = 0
@@ -97,7 +98,8 @@ class RecordingDirectory:
             return 0
         files = [entry for entry in list_recordings(self.path) if is_recorder_file(entry.path)]
         sizes = [_file_size(entry.path) for entry in files]
-        budget_bytes, total = self.limit_bytes * (1 - 1 / MIN_FILES), sum(sizes)
+        budget_bytes = self.limit_bytes * (1 - 1 / MIN_FILES)
+        total = sum(sizes)
         for entry, size, age_s in zip(files[:-1], sizes, self._file_ages_s(files, at), strict=False):
             if total <= budget_bytes and age_s < self.keeping.seconds:
                 break
@@ -110,7 +112,9 @@ class RecordingDirectory:
 
         A gap between files counts for at most a tenth of the retention time, because the clock may have jumped.
         """
-        ages, skipped_s, next_at = [], 0.0, at
+        ages = []
+        skipped_s = 0.0
+        next_at = at
         for entry in reversed(files):
             ends_at = (entry.at // FILE_DURATION_S + 1) * FILE_DURATION_S
             skipped_s += max(0.0, next_at - ends_at - self.keeping.seconds / MIN_FILES)
@@ -137,7 +141,9 @@ class RecordingDirectory:
         except OSError:
             file.close()
             raise
-        self._file, self._name_at, self._hour = file, name_at, int(at // FILE_DURATION_S)
+        self._file = file
+        self._name_at = name_at
+        self._hour = int(at // FILE_DURATION_S)
         with suppress(OSError):  # not every file system can sync a directory
             os.fsync(lock)
 
@@ -162,7 +168,8 @@ class RecordingDirectory:
 
     def _close_file(self) -> None:
         """Sync and close the current file, if there is one."""
-        file, self._file = self._file, None
+        file = self._file
+        self._file = None
         if file is not None:
             self._others_bytes += file.size
             try:
@@ -171,7 +178,8 @@ class RecordingDirectory:
                 file.close()
 
     def _unlock(self) -> None:
-        lock, self._lock = self._lock, None
+        lock = self._lock
+        self._lock = None
         if lock is not None:
             os.close(lock)
 

@@ -47,7 +47,8 @@ class SampleBrokers:
         self.target = ConnectionConfig((_ADDRESS,))
         self.pool: BrokerPool = _SamplePool(self)
         self.gate = self.pool.gate
-        self._snapshot, self._playback = snapshot, playback
+        self._snapshot = snapshot
+        self._playback = playback
         self._partition_counts: dict[str, int] = {}
         """The topics described so far. A tail may still read one after a seek to before its creation."""
         self._logs: dict[str, list[SampleLog]] = {}
@@ -69,7 +70,8 @@ class SampleBrokers:
         )
 
     def _metadata(self, request: WireReader) -> bytes:
-        snapshot, count = self._snapshot(), request.int32()
+        snapshot = self._snapshot()
+        count = request.int32()
         names = (
             [topic.name for topic in snapshot.topics]
             if count < 0
@@ -95,15 +97,19 @@ class SampleBrokers:
         return struct.pack(">h", 0) + _string(name) + struct.pack("?", topic.is_internal) + rows
 
     def _list_offset(self, topic: str, request: WireReader) -> bytes:
-        partition, timestamp = request.int32(), request.int64()
+        partition = request.int32()
+        timestamp = request.int64()
         log, end = self._log_and_end(topic, partition)
         offset = end if timestamp == OffsetSpec.LATEST else log.offset_at(timestamp)
         return struct.pack(">ihqq", partition, 0, -1, offset if timestamp < 0 or offset < end else -1)
 
     def _fetch(self, topic: str, request: WireReader) -> bytes:
-        partition, offset, max_bytes = request.int32(), request.int64(), request.int32()
+        partition = request.int32()
+        offset = request.int64()
+        max_bytes = request.int32()
         log, end = self._log_and_end(topic, partition)
-        batch, aborted = log.batch(offset, end, max_bytes), _array(())
+        batch = log.batch(offset, end, max_bytes)
+        aborted = _array(())
         return struct.pack(">ihqq", partition, 0, end, end) + aborted + _int32(len(batch)) + batch
 
     def key_at(self, partition: TopicPartition, at: float) -> bytes | None:
@@ -120,7 +126,8 @@ class SampleBrokers:
         """Return a partition's log, and its end offset at the playback time."""
         playback = self._playback()
         if topic not in self._logs:
-            start_ms, end_ms = round((playback.begins_at - _HISTORY_S) * 1000), round(playback.ends_at * 1000)
+            start_ms = round((playback.begins_at - _HISTORY_S) * 1000)
+            end_ms = round(playback.ends_at * 1000)
             self._logs[topic] = generate_logs(topic, self._partition_counts[topic], start_ms, end_ms)
         log = self._logs[topic][partition]
         return log, log.offset_at(round(playback.at * 1000))

@@ -66,7 +66,8 @@ def generate_logs(topic: str, partitions: int, start_ms: int, end_ms: int) -> li
 
 def _order_fields(random: Random) -> Mapping[str, Mapping[str, object] | None]:
     """Return one order's value in each topic. An order whose payment fails gets no invoice."""
-    item, quantity = random.choice(("kettle", "lamp", "mug", "chair", "rug")), random.randint(1, 4)
+    item = random.choice(("kettle", "lamp", "mug", "chair", "rug"))
+    quantity = random.randint(1, 4)
     amount = quantity * random.randrange(500, 9_000) / 100
     status = "failed" if random.random() < 0.1 else "paid"
     return {

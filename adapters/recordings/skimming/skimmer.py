@@ -98,7 +98,8 @@ class Skimmer:
 
     def _buffer_if_repeated(self, encoded: Any, blobs: Sequence[bytes]) -> bool:
         """Buffer an encoded batch and return True if it only repeats earlier events. Otherwise return False."""
-        repeats, is_first = {}, False
+        repeats = {}
+        is_first = False
         for event in encoded:
             if event[0] in _SKIPPED_NAMES:
                 continue
@@ -107,14 +108,16 @@ class Skimmer:
                 self._last_content = {}
                 return False
             is_first = is_first or subject not in self._last_content
-            self._last_content[subject], repeats[subject] = content, (event, blobs)
+            self._last_content[subject] = content
+            repeats[subject] = (event, blobs)
         if not is_first:
             self._repeats.update(repeats)
         return not is_first
 
     def _drain_repeats(self) -> Iterator[Step]:
         """Yield the buffered repeated events as one batch in time order, and clear the buffer."""
-        repeats, self._repeats = self._repeats, {}
+        repeats = self._repeats
+        self._repeats = {}
         batches = (decode_events_step(self._at, (event,), blobs) for event, blobs in repeats.values())
         events = [event for batch in batches for event in batch.events]
         if events:

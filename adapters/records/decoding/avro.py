@@ -248,7 +248,8 @@ def _parse_references(schema: Schema, named: dict[str, Any]) -> None:
 
 def _full_name(content: dict[str, Any]) -> str:
     """Return the namespace-qualified name of an Avro type definition."""
-    name, namespace = str(content.get("name")), content.get("namespace")
+    name = str(content.get("name"))
+    namespace = content.get("namespace")
     return name if "." in name or not namespace else f"{namespace}.{name}"
 
 

@@ -72,7 +72,8 @@ def prepare_schema(schema: Any) -> Any:
             result[key] = prepare_schema(schema[key])
     if isinstance(schema.get("fields"), list):
         result["fields"] = [_prepare_field(field) for field in schema["fields"]]
-    kind, logical = schema.get("type"), schema.get("logicalType")
+    kind = schema.get("type")
+    logical = schema.get("logicalType")
     if not isinstance(kind, str):
         result["type"] = prepare_schema(kind)
     elif kind == "float":
@@ -108,7 +109,8 @@ def _is_valid_logical_type(kind: str, logical: str, schema: Content) -> bool:
 
 def _is_valid_decimal(kind: str, schema: Content) -> bool:
     """Return whether the precision and scale of a decimal are valid for its underlying type."""
-    precision, scale = schema.get("precision"), schema.get("scale", 0)
+    precision = schema.get("precision")
+    scale = schema.get("scale", 0)
     if type(precision) is not int or type(scale) is not int or not 0 <= scale <= precision:
         return False
     if kind == "fixed":
@@ -152,7 +154,8 @@ def _write_decimal(value: object, schema: Content) -> bytes:
     if text and shift < 0:
         if text[shift:].strip("0"):
             raise ValueError
-        text, shift = text[:shift], 0
+        text = text[:shift]
+        shift = 0
     if text and len(text) + shift > schema["precision"]:
         raise ValueError
     unscaled = int(text + "0" * shift) * sign if text else 0
@@ -181,7 +184,8 @@ def _write_big_decimal(value: object, _: Content) -> bytes:
     sign, text, exponent = _split_decimal(value)
     if abs(exponent) >= 1 << 31:
         raise ValueError
-    unscaled, scale = sign * int(text or 0), -exponent
+    unscaled = sign * int(text or 0)
+    scale = -exponent
     data = unscaled.to_bytes(max(unscaled, ~unscaled).bit_length() // 8 + 1, "big", signed=True)
     return uvarint_bytes(2 * len(data)) + data + uvarint_bytes(scale << 1 ^ scale >> 31)
 

@@ -113,7 +113,8 @@ def value_needles(nodes: Sequence[Any], value: str) -> set[bytes]:
 
 def _needle(node: Content, value: str) -> bytes | None:
     """Return bytes that the encoding contains: empty if they are unknown, or None if the type has no such value."""
-    kind, number = node["type"], as_number(value)
+    kind = node["type"]
+    number = as_number(value)
     if node.get("logicalType") == f"{PRIVATE_PREFIX}decimal" and (decimal := logical_type(node)):
         try:
             data: Any = decimal.write(value, node)

@@ -107,7 +107,8 @@ def _read_by_schema(
     decoder: Decoder, records: MixedRecords, part: RecordPart, indexes: Sequence[int]
 ) -> list[ReadingGroup]:
     """Return one group for each type among data with the same schema, or nothing if any record does not fit."""
-    first, data = records[indexes[0]], pick(records.data(part), indexes)
+    first = records[indexes[0]]
+    data = pick(records.data(part), indexes)
     if (payloads := decoder.read_all(data, first.topic, part, first.headers)) is None:
         return []
     groups = []
@@ -125,7 +126,8 @@ def _read_singly(
 ) -> tuple[Iterable[ReadingGroup], int]:
     """Decode records one by one. Return their groups, and the index at which the batch ends."""
     groups: dict[Hashable, Any] = {}
-    size, data = 0, records.data(part)
+    size = 0
+    data = records.data(part)
     for index, record in zip(indexes, records.picked(indexes), strict=True):
         if size >= _MAX_DECODED_CHARACTERS:
             return groups.values(), index

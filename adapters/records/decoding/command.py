@@ -92,7 +92,8 @@ class DecoderProcess:
                 self._stderr = self._child.stderr if self._child else b""
                 self.stop()
                 outputs = self._salvage(missing[: min(len(outputs), len(missing) - 1)])
-                self._failure, self._restart_at = str(error), time.monotonic() + _RESTART_AFTER_S
+                self._failure = str(error)
+                self._restart_at = time.monotonic() + _RESTART_AFTER_S
             for data, output in outputs.items():
                 self._remember(data, output)
             return known | outputs
@@ -119,7 +120,8 @@ class DecoderProcess:
 
     def stop(self) -> None:
         """End the process and its children."""
-        child, self._child = self._child, None
+        child = self._child
+        self._child = None
         if child is not None:
             atexit.unregister(self.stop)
             child.kill()
@@ -181,8 +183,11 @@ class _Child:
         With `silence_s`, no line may arrive for that long, nor before the command has read all of its input.
         """
         stdout, stderr = (pipe.fileno() for pipe in (self._process.stdout, self._process.stderr) if pipe)
-        unsent, line, started_at = memoryview(request), bytearray(), time.monotonic()
-        is_response_due, is_done = silence_s is None, False
+        unsent = memoryview(request)
+        line = bytearray()
+        started_at = time.monotonic()
+        is_response_due = silence_s is None
+        is_done = False
         with selectors.DefaultSelector() as selector:
             selector.register(self._stdin, selectors.EVENT_WRITE)
             selector.register(stdout, selectors.EVENT_READ)

@@ -86,7 +86,8 @@ class CommandReader:
             self._work()
 
         daemon_thread.start(lambda: _decode_all(batch), "decoder command").add_done_callback(finish)
-        self._queued, self._is_working = {}, True
+        self._queued = {}
+        self._is_working = True
 
 
 def _decode_all(requests: Iterable[Request]) -> dict[Request, str | None]:

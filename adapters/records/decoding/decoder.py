@@ -95,7 +95,9 @@ class Decoder:
     def for_filter(self, formats: RecordFormats, commands: CommandReader) -> Decoder:
         """Return a decoder that raises `EvaluationPendingError` where this one would show a placeholder."""
         decoder = self.for_whole_records()
-        decoder.formats, decoder.commands, decoder.is_for_filter = formats, commands, True
+        decoder.formats = formats
+        decoder.commands = commands
+        decoder.is_for_filter = True
         return decoder
 
     def for_whole_records(self) -> Decoder:
@@ -533,7 +535,8 @@ def _read_sampled(data: bytes, form: TextForm) -> DecodedText:
 
 def _payloads(column: Sequence[bytes], reference: WriterSchema, kind: str) -> Sequence[bytes]:
     """Return what the schema's reader expects: the data without its schema ID, and with its message indexes."""
-    start, path = reference.start, reference.message_path if kind == PROTOBUF else b""
+    start = reference.start
+    path = reference.message_path if kind == PROTOBUF else b""
     return [path + data[start:] for data in column] if start or path else column
 
 

@@ -34,7 +34,8 @@ _ENVELOPE_START: Final = re.compile(ENVELOPE_START.encode())
 _STRUCTURED_STARTS: Final = (b"{", b"[", b'"', b"Struct{")
 CODECS: Final = {DataFormat.GZIP: (GZIP, b"\x1f\x8b\x08"), DataFormat.ZSTD: (ZSTD, b"\x28\xb5\x2f\xfd")}
 _SCALAR_FORMS: Final = {4: TextForm.INT32, 8: TextForm.INT64, 16: TextForm.UUID}
-_MIN_DOUBLE, _MAX_DOUBLE = 1e-12, 1e18
+_MIN_DOUBLE = 1e-12
+_MAX_DOUBLE = 1e18
 """The magnitudes of plausible doubles. As integers, the same bytes have 19 digits."""
 _MSGPACK_CONTAINERS: Final = frozenset((*range(0x80, 0xA0), *range(0xDC, 0xE0)))
 _MSGPACK_OBJECT: Final = re.compile(rb"[\x81-\x87][\xa1-\xae]\w")

@@ -36,7 +36,8 @@ def indent_json(text: str) -> list[str]:
     ['{', '  "a": [', '    1,', '    {}', '  ],', '  "b": 1.0', '}']
     """
     lines: list[str] = []
-    current, depth = "", 0
+    current = ""
+    depth = 0
     for token, following in _pair_with_next(_TOKEN.findall(text)):
         if token in _BRACKETS:
             if following == _BRACKETS[token]:

@@ -74,7 +74,8 @@ class FailedTask(NamedTuple):
 
 def decode_sync(key: bytes, value: bytes) -> OffsetSync | None:
     """Decode a record of `mm2-offset-syncs.ALIAS.internal`."""
-    keys, values = WireReader(key, is_flexible=False), WireReader(value, is_flexible=False)
+    keys = WireReader(key, is_flexible=False)
+    values = WireReader(value, is_flexible=False)
     try:
         with decoding("OffsetSync"):
             sync = OffsetSync(keys.string(), keys.int32(), values.int64(), values.int64())
@@ -87,7 +88,8 @@ def decode_sync(key: bytes, value: bytes) -> OffsetSync | None:
 
 def decode_checkpoint(key: bytes, value: bytes) -> Checkpoint | None:
     """Decode a record of `ALIAS.checkpoints.internal`."""
-    keys, values = WireReader(key, is_flexible=False), WireReader(value, is_flexible=False)
+    keys = WireReader(key, is_flexible=False)
+    values = WireReader(value, is_flexible=False)
     try:
         with decoding("Checkpoint"):
             version = values.int16()
@@ -102,7 +104,8 @@ def decode_checkpoint(key: bytes, value: bytes) -> Checkpoint | None:
 
 def decode_heartbeat(key: bytes, value: bytes) -> Heartbeat | None:
     """Decode a record of `heartbeats` or `ALIAS.heartbeats`."""
-    keys, values = WireReader(key, is_flexible=False), WireReader(value, is_flexible=False)
+    keys = WireReader(key, is_flexible=False)
+    values = WireReader(value, is_flexible=False)
     try:
         with decoding("Heartbeat"):
             version = values.int16()

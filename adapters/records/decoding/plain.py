@@ -91,7 +91,8 @@ def hex_lines(data: bytes) -> list[str]:
     lines = []
     for start in range(0, len(data), _HEX_WIDTH):
         row = data[start : start + _HEX_WIDTH]
-        left, right = row[:8].hex(" "), row[8:].hex(" ")
+        left = row[:8].hex(" ")
+        right = row[8:].hex(" ")
         printable = "".join(chr(byte) if 0x20 <= byte < 0x7F else "." for byte in row)
         lines.append(f"{start:08x}  {left:<23}  {right:<23}  {printable}")
     return lines

@@ -79,10 +79,8 @@ def _build_file(file: ast.File) -> Any:
     """Build a FileDescriptorProto from the syntax tree of a `.proto` file."""
     descriptor = descriptor_pb2.FileDescriptorProto()
     if file.edition:
-        descriptor.syntax, descriptor.edition = (
-            "editions",
-            descriptor_pb2.Edition.Value(f"EDITION_{file.edition}"),
-        )
+        descriptor.edition = descriptor_pb2.Edition.Value(f"EDITION_{file.edition}")
+        descriptor.syntax = "editions"
     elif file.syntax:
         descriptor.syntax = file.syntax
     for element in file.file_elements:
@@ -150,10 +148,13 @@ def _fill_field(
     descriptor.number = field.number
     match field:
         case ast.MapField():
-            descriptor.name, descriptor.label = field.name, _REPEATED
+            descriptor.name = field.name
+            descriptor.label = _REPEATED
             descriptor.type_name = _fill_map_entry(nested.add(), field)
         case ast.Group():
-            descriptor.name, descriptor.type, descriptor.type_name = field.name.lower(), _GROUP, field.name
+            descriptor.name = field.name.lower()
+            descriptor.type = _GROUP
+            descriptor.type_name = field.name
             _set_label(descriptor, field.cardinality)
             _fill_message(nested.add(), field, syntax)
             return

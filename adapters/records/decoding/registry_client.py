@@ -155,7 +155,8 @@ class RegistryClient:
         `is_whole` also fetches the references of a JSON Schema, which only encoding needs.
         """
         kind = "guids" if isinstance(wanted, UUID) else "ids"
-        what, path = f"schema {wanted}", f"/schemas/{kind}/{wanted}"
+        what = f"schema {wanted}"
+        path = f"/schemas/{kind}/{wanted}"
         if isinstance(wanted, SubjectSchemaId):
             # Confluent's registry searches all contexts for the subject and then tries the ID alone. Others do only
             # the former, and deny users who cannot read the subject. After any other error, the bare ID may be a
@@ -187,7 +188,8 @@ class RegistryClient:
         if remaining[0] < 0:
             raise RegistryError(f"the schema has more than {_MAX_REFERENCES} references")
         response = self.request_object(what, path, query)
-        kind, text = response.get("schemaType") or "AVRO", _schema_text(response)
+        kind = response.get("schemaType") or "AVRO"
+        text = _schema_text(response)
         if not isinstance(kind, str):
             raise RegistryError("the registry's response contains no schema")
         if kind == JSON and not is_whole:
@@ -281,9 +283,11 @@ def _convert_http_error(what: str, path: str, error: HttpError, *, is_change: bo
         return RegistryRejectedError(f"the registry returned {error}")
     try:
         response = json.loads(error.body)
-        code, message = response.get("error_code"), str(response.get("message") or "")
+        code = response.get("error_code")
+        message = str(response.get("message") or "")
     except (ValueError, RecursionError, AttributeError):
-        code, message = None, ""
+        code = None
+        message = ""
     if is_change and error.outcome is Outcome.UNKNOWN:
         return RegistryResponseLostError(
             f"the registry returned HTTP {error.status}", message, status=error.status

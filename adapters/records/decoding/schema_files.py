@@ -60,7 +60,8 @@ def _load_json_schema(text: str, path: Path, name: str, seen: set[str]) -> Schem
     references = []
     for reference in _find_refs(parse_schema_json(text, path)):
         target = reference.partition("#")[0]
-        resolved_name, file = urljoin(name, target), path.parent / target
+        resolved_name = urljoin(name, target)
+        file = path.parent / target
         if target and resolved_name not in seen and file.is_file():
             seen.add(resolved_name)
             references.append(

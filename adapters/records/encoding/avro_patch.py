@@ -86,9 +86,11 @@ class AvroPatcher:
         for name in after:
             if name not in before and (name, after[name]) != (TYPE_FIELD, node["name"]):
                 raise SchemaMismatchError(field_path(path, name), f"{node['name']} has no such field")
-        parts, start = [], 0
+        parts = []
+        start = 0
         for field in node["fields"]:
-            name, end = field["name"], self._skip(field["type"], data, start)
+            name = field["name"]
+            end = self._skip(field["type"], data, start)
             if name in after:
                 old = data[start:end]
                 parts.append(

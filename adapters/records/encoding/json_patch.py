@@ -78,7 +78,8 @@ def _members(body: str) -> list[_Member]:
     members: list[_Member] = []
     start = 1
     while _skip_spaces(body, start) < len(body) - 1:
-        name, value_start = "", start
+        name = ""
+        value_start = start
         if body[0] == "{":
             name, name_end = _SCAN(body, _skip_spaces(body, start))
             value_start = _skip_spaces(body, name_end) + 1

@@ -53,7 +53,8 @@ def _validate_additional_properties(
     patterns.
     """
     if validator.is_type(instance, "object"):
-        properties, patterns = dict(schema.get("properties", {})), schema.get("patternProperties", ())
+        properties = dict(schema.get("properties", {}))
+        patterns = schema.get("patternProperties", ())
         properties |= {
             name: True
             for name in instance
@@ -87,7 +88,8 @@ def create_encoder(schema: Schema) -> Encoder:
     validator_class = validator_for(content, default=_DRAFTS[7])  # Registries default to draft 7.
     validator_class.check_schema(content, format_checker=None)
     validator = validator_class(content, registry=_reference_registry(schema))
-    types, displayed = connect_schema(schema), create_json_reader(schema)
+    types = connect_schema(schema)
+    displayed = create_json_reader(schema)
 
     def check(instance: object) -> None:
         try:

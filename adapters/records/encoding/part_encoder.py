@@ -171,7 +171,8 @@ class PartEncoder:
 
     def _reencode(self, data: bytes, decoded: Mapping[str, Any], part: RecordPart, headers: Headers) -> bytes:
         """Apply any edit of the decoded JSON to the original payload, or encode that JSON if the layouts differ."""
-        content, digest = decoded[part], digest_of(decoded, part)
+        content = decoded[part]
+        digest = digest_of(decoded, part)
         is_readable = False
         for payload, original in self._original_readings(data, decoded, part, headers):
             is_same = repr(content) == repr(original)  # The common case, and cheap to check.
@@ -289,7 +290,8 @@ def _is_part_of(content: object, whole: object) -> bool:
 
 def _check_complete(data: bytes, decoded: Mapping[str, Any], part: RecordPart) -> None:
     """Raise ValueError if encoding the decoded JSON alone would lose or change data that was not edited."""
-    content, digest = decoded[part], digest_of(decoded, part)
+    content = decoded[part]
+    digest = digest_of(decoded, part)
     if decoded.get(f"{part}_has_unknown_fields"):
         raise ValueError(
             f"the {part} has fields that its schema lacks, which the different schema of the target topic would "

@@ -42,7 +42,8 @@ def create_encoder(schema: Schema) -> Encoder:
     steps, descriptor = find_message(file, schema.message)
     path = b"\0" if steps == (0,) else b"".join(map(_encode_zigzag, (len(steps), *steps)))
     message_class = message_factory.GetMessageClass(descriptor)
-    builder, logical_types = _MessageBuilder(pool), connect_schema(descriptor)
+    builder = _MessageBuilder(pool)
+    logical_types = connect_schema(descriptor)
 
     def build(content: object) -> Any:
         message = message_class()
@@ -53,7 +54,8 @@ def create_encoder(schema: Schema) -> Encoder:
         return bytes(build(content).SerializeToString())
 
     def patch(payload: bytes, before: object, after: object) -> bytes:
-        message, edited = message_class.FromString(payload), build(after)
+        message = message_class.FromString(payload)
+        edited = build(after)
         patch_message(message, build(before), edited, before, after)
         return bytes(message.SerializeToString())
 
@@ -94,7 +96,8 @@ class _MessageBuilder:
         for name, value in content.items():
             if self._is_valid_field(descriptor, name, value):
                 continue
-            field, child_path = find_field(descriptor, name), field_path(path, name)
+            field = find_field(descriptor, name)
+            child_path = field_path(path, name)
             if field is None:
                 return SchemaMismatchError(child_path, f"{descriptor.full_name} has no such field")
             return self._field_mismatch(descriptor, field, name, value, child_path)
@@ -106,12 +109,11 @@ class _MessageBuilder:
         """Return the error for an invalid field, narrowed to one element if the field is repeated or a map."""
         if not is_repeated(field):
             return self._value_mismatch(field, value, path)
-        expected_type, is_collection = f"array of {_describe_type(field)}", isinstance(value, list)
+        expected_type = f"array of {_describe_type(field)}"
+        is_collection = isinstance(value, list)
         if is_map(field):
-            expected_type, is_collection = (
-                f"map<{', '.join(map(_describe_type, field.message_type.fields))}>",
-                isinstance(value, dict),
-            )
+            expected_type = f"map<{', '.join(map(_describe_type, field.message_type.fields))}>"
+            is_collection = isinstance(value, dict)
             field = field.message_type.fields_by_name["value"]
         if not is_collection:
             return type_mismatch(expected_type, path, value)
@@ -150,7 +152,8 @@ def _find_non_object(descriptor: Any, content: object, path: str) -> SchemaMisma
         field = fields.get(name)
         if field is None or value is None:
             continue
-        child_path, item_type = field_path(path, name), field.message_type
+        child_path = field_path(path, name)
+        item_type = field.message_type
         parts: Iterable[tuple[str, object, object]] = ((child_path, value, None),)
         if is_repeated(field):
             parts = (
@@ -175,7 +178,8 @@ def _split_elements(collection: Any, path: str) -> Iterator[tuple[str, object, o
 
 def _encode_zigzag(number: int) -> bytes:
     """Encode a non-negative integer as a zigzag varint."""
-    number, encoded = number << 1, bytearray()
+    number = number << 1
+    encoded = bytearray()
     while number > 0x7F:
         encoded.append(number & 0x7F | 0x80)
         number >>= 7

@@ -28,7 +28,8 @@ def patch_message(message: Any, shown: Any, edited: Any, before: Any, after: Any
     for name in (*(name for name in before if name not in after), *after):
         if name in before and name in after and after[name] is before[name]:
             continue
-        field, inner_path = find_field(message.DESCRIPTOR, name), field_path(path, name)
+        field = find_field(message.DESCRIPTOR, name)
+        inner_path = field_path(path, name)
         # A value that does not fit its field is kept as unknown, and would override the edit.
         if field is None or field.number in unknown:
             raise _loss(inner_path)

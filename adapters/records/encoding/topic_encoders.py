@@ -150,7 +150,8 @@ def load_matching_encoder(
 
     This blocks, so call it in a thread. Raises `RegistryError`, ConfigError or ValueError.
     """
-    schema_key, what = written.schema, f"schema {written.schema}"
+    schema_key = written.schema
+    what = f"schema {written.schema}"
     if isinstance(schema_key, SchemaFile):
         schema = read_schema(schema_key)
     elif registry is not None:

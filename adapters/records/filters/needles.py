@@ -76,7 +76,8 @@ def regex_needles(pattern: re.Pattern[str]) -> tuple[bytes, ...]:
 
 def encode_length(length: int) -> bytes:
     """Encode a length as a zigzag varint, as in Kafka's record format."""
-    value, parts = length << 1, bytearray()
+    value = length << 1
+    parts = bytearray()
     while value > 0x7F:
         parts.append(value & 0x7F | 0x80)
         value >>= 7

@@ -26,7 +26,8 @@ def parse_partition_list(text: str) -> frozenset[int]:
         match = _PARTITION_RANGE.fullmatch(part.strip())
         if match is None:
             raise ValueError(f"invalid partition list {text!r}; use a form such as 3 or 0,4-6")
-        first, last = int(match[1]), int(match[2] or match[1])
+        first = int(match[1])
+        last = int(match[2] or match[1])
         if not first <= last < _MAX_PARTITIONS:
             raise ValueError(f"invalid partition range {part!r}")
         partitions.update(range(first, last + 1))

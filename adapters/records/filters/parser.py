@@ -128,14 +128,16 @@ class _FilterParser:
         """Parse the contents of a group and its closing parenthesis."""
         scanner = self._scanner
         scanner.depth += 1
-        self._connective, self._previous_end = "", TermEnd.OTHER
+        self._connective = ""
+        self._previous_end = TermEnd.OTHER
         result = self.parse_all()
         if not scanner.take(_CLOSE):
             scanner.fail("missing closing parenthesis")
         scanner.depth -= 1
         if result is MATCH_ALL:
             scanner.fail("empty parentheses")
-        self._connective, self._previous_end = "", TermEnd.OTHER
+        self._connective = ""
+        self._previous_end = TermEnd.OTHER
         return result
 
     def _parse_term(self) -> Filter:
@@ -149,14 +151,16 @@ class _FilterParser:
         scanner.check_end()
         if term.kind is TermEnd.WORD:
             self._check_word(scanner.text[start : scanner.position].strip())
-        self._connective, self._previous_end = "", term.kind
+        self._connective = ""
+        self._previous_end = term.kind
         return term.filter
 
     def _check_word(self, word: str) -> None:
         """Raise ValueError if an unquoted search word was probably meant as part of the preceding condition or
         operator.
         """
-        last, in_quotes = self._previous_end, f'to search for the text, put "{word}" in quotes'
+        last = self._previous_end
+        in_quotes = f'to search for the text, put "{word}" in quotes'
         if self._connective == "not":
             raise ValueError(
                 f'use !{word} for records without this text; to search for the phrase, put "not {word}" in '

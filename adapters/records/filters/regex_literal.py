@@ -18,8 +18,10 @@ def required_literal(pattern: str) -> str:
     """
     if "(?" in pattern or "|" in pattern:
         return ""
-    best, run = "", ""
-    position, depth = 0, 0
+    best = ""
+    run = ""
+    position = 0
+    depth = 0
     while position < len(pattern):
         character, width = _literal_at(pattern, position)
         after = pattern[position + width : position + width + 1]

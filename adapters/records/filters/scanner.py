@@ -79,7 +79,8 @@ class FilterScanner:
         A regular expression (`is_pattern`) may contain `&&` and `||`.
         """
         self.skip_whitespace()
-        start, nesting = self.position, 0
+        start = self.position
+        nesting = 0
         while self.position < len(self.text) and not self.text[self.position].isspace():
             character = self.text[self.position]
             if not is_pattern and self.text.startswith(("&&", "||"), self.position):
@@ -123,7 +124,8 @@ class FilterScanner:
             return None
         if window := _WINDOW.match(self.text, end):
             end = window.end()
-        start, self.position = self.position, end
+        start = self.position
+        self.position = end
         return self.text[start:end]
 
     def check_end(self) -> None:

@@ -158,7 +158,8 @@ def parse_term(words: FilterScanner, now: TimeContext) -> Term:
 
 def _parse_in_list(listed: re.Match[str], now: TimeContext) -> Term:
     """Parse `NAME in (A, B)` as `NAME=A or NAME=B`."""
-    name, items = listed["name"], [item[0] for item in re.finditer(_ITEM, listed["items"])]
+    name = listed["name"]
+    items = [item[0] for item in re.finditer(_ITEM, listed["items"])]
     if name.lower() == "partition":
         return _parse_partition_term(FilterScanner(",".join(items)), "!=" if listed["not"] else "=")
     choices: list[c.Condition] = []
@@ -202,7 +203,8 @@ def _parse_search_word(scanner: FilterScanner) -> Term:
 
 def _wildcard_condition(word: str) -> c.Condition:
     """Build a condition that matches whole words, in which `*` stands for any text without spaces or quotes."""
-    start, end = "" if word[0] == "*" else _WORD_START, "" if word[-1] == "*" else _WORD_END
+    start = "" if word[0] == "*" else _WORD_START
+    end = "" if word[-1] == "*" else _WORD_END
     forms = []
     for variant in escaped_variants(word):
         parts = [part for part in variant.split("*") if part]
@@ -213,7 +215,8 @@ def _wildcard_condition(word: str) -> c.Condition:
 
 def _parse_record_term(scanner: FilterScanner, field: re.Match[str], now: TimeContext) -> Term:
     """Parse the operator and operand that follow `key`, `value`, `header.NAME`, `partition` or `time`."""
-    operator, name = scanner.read_operator() or "", field["name"].lower()
+    operator = scanner.read_operator() or ""
+    name = field["name"].lower()
     if name == "partition":
         return _parse_partition_term(scanner, operator)
     if name == "time":
@@ -226,7 +229,8 @@ def _parse_record_term(scanner: FilterScanner, field: re.Match[str], now: TimeCo
         raise ValueError(f"{label} supports =, !=, {', '.join(allowed[1:-1])} and ~, but not {operator}")
     operand = scanner.read_operand(f"{label}{operator}", is_pattern=base_operator == "~")
     if not operand.is_quoted and (rest := _REST_OF_OPERAND.match(scanner.text, scanner.position)):
-        operand, scanner.position = Operand(operand.text + rest[0], is_quoted=False), rest.end()
+        operand = Operand(operand.text + rest[0], is_quoted=False)
+        scanner.position = rest.end()
     if not operand.is_quoted:
         _check_outer_spaces(scanner, field)
     if not operand.is_quoted and base_operator == "=":

@@ -128,7 +128,8 @@ class TypedKey:
         if self._window and not (reading.inner and reading.text.endswith(self._window)):
             return False
         if reading.inner and (window := split_window(data, is_stated=True)):
-            data, reading = window.key, reading.inner
+            data = window.key
+            reading = reading.inner
         if self._type_name not in ("", reading.short_type):
             return False
         # A sample can be too small to show that eight bytes are a Long.
@@ -159,7 +160,8 @@ class TypedKey:
             return not is_binary_key(data) and (
                 not isinstance(self.value, dict) or data[:1] == self.typed[:1]
             )
-        inner, stored = reading.inner or reading, key_value(reading)
+        inner = reading.inner or reading
+        stored = key_value(reading)
         if inner.is_escaped:
             return self.has_escapes or self.body.startswith("0x")
         if inner.form is TextForm.HEX:

@@ -62,7 +62,8 @@ class MeteredReader(PartitionReader):
         """Start a partition's next stretch, which may fetch `allowance` bytes."""
         cursor = _Cursor(stretch.offsets.stop, allowance, self._latest_sizes)
         if (previous := self._cursors.get(stretch.partition)) is not None:
-            cursor.sizes, cursor.newer = previous.sizes, previous.first or previous.newer
+            cursor.sizes = previous.sizes
+            cursor.newer = previous.first or previous.newer
         self._cursors[stretch.partition] = cursor
 
     async def fetch(self, partition: int, offset: int, max_bytes: int) -> RecordSet:

@@ -159,7 +159,8 @@ class _Sample:
 
     async def _read_range(self, span: Stretch) -> None:
         """Count the records of one stretch, within its share of the bytes that are left."""
-        reader, (partition, offsets) = self._reader, span
+        reader = self._reader
+        partition, offsets = span
         bytes_left = self._limits.bytes - reader.bytes_read
         reader.begin(span, max(MIN_FETCH_BYTES, bytes_left * len(offsets) // self._unstarted))
         self._unstarted -= len(offsets)
@@ -177,7 +178,8 @@ class _Sample:
 
     def describe(self) -> KeyStats:
         """Return statistics that say only how much was read, and which partitions were not."""
-        window, planned = self._window, {stretch.partition for stretch in self._ranges}
+        window = self._window
+        planned = {stretch.partition for stretch in self._ranges}
         not_started = (
             "the log was truncated while it was being read"
             if self._stopped_by is None

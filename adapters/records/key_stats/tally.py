@@ -185,7 +185,8 @@ def _percentiles(histograms: Sequence[tuple[float, SizeHistogram]]) -> Percentil
             merged[size] += weight * count
     if not merged:
         return None
-    sizes, largest = sorted(merged), max(histogram.largest for _, histogram in histograms)
+    sizes = sorted(merged)
+    largest = max(histogram.largest for _, histogram in histograms)
     totals = list(accumulate(merged[size] for size in sizes))
     p50, p95, p99 = (
         min(

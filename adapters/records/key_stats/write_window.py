@@ -104,11 +104,13 @@ def _window(
     errors: Mapping[int, AdapterError],
 ) -> WriteWindow:
     """Build the window that begins at these offsets. A partition without a start offset was not written."""
-    written, readable = {}, {}
+    written = {}
+    readable = {}
     for partition, log in logs.items():
         end = max(log.offsets.stop, log.held_back.stop)
         start = max(log.offsets.start, starts.get(partition, end))
-        written[partition], readable[partition] = range(start, end), range(start, log.offsets.stop)
+        written[partition] = range(start, end)
+        readable[partition] = range(start, log.offsets.stop)
     # A partition with only a few records is quiet, and its older records have simply expired.
     trimmed = tuple(
         partition

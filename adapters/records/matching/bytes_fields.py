@@ -24,7 +24,8 @@ class BytesFieldTest:
     """A field condition, as a condition on bytes in any notation."""
 
     def __init__(self, expression: Expression, condition: c.Condition) -> None:
-        self._path, self._condition = expression.path, condition
+        self._path = expression.path
+        self._condition = condition
         self._notations = ByteNotations(condition, DataFormat.AUTO)
         text = condition.value if isinstance(condition, c.ValueIs) else b"".join(condition.needles)
         self._needles = [text or b"", *self._notations.needles]

@@ -33,7 +33,9 @@ class ConditionRewriter:
     """A rewriter for the conditions of one filter. It records which parts of a record they test."""
 
     def __init__(self, keys: PartReader, values: PartReader, *, detects_headers: bool) -> None:
-        self._keys, self._values, self._detects_headers = keys, values, detects_headers
+        self._keys = keys
+        self._values = values
+        self._detects_headers = detects_headers
         self.key_conditions: list[c.Condition] = []
         self.key_tests: list[KeyTest] = []
         self.fields: list[FieldTest] = []
@@ -52,7 +54,8 @@ class ConditionRewriter:
         """Return the condition that also matches the displayed text."""
         match raw := c.unwrap(condition):
             case c.Negation(inner):
-                known, negation = len(self.key_tests), c.Negation(self.rewrite(inner))
+                known = len(self.key_tests)
+                negation = c.Negation(self.rewrite(inner))
                 for test in self.key_tests[known:]:
                     test.is_negated = not test.is_negated
                 return negation

@@ -67,7 +67,8 @@ def describe_suspect(test: KeyTest, topic: str, decoder: Decoder) -> str:
 
 def describe_matches(test: KeyTest, topic: str, decoder: Decoder) -> str:
     """Return a hint that the typed key selects several stored keys."""
-    count, examples = test.matched.count, test.matched.examples
+    count = test.matched.count
+    examples = test.matched.examples
     readings = [_read(each, topic, decoder) for each in examples]
     texts = [reading.text for reading in readings]
     if texts[0] == texts[1] and all(reading.shows_bytes for reading in readings):

@@ -179,7 +179,8 @@ class FieldTest:
         if self._examined < _MAX_EXAMINED_VALUES:
             self._examined += 1
             if isinstance(document, dict) and document.keys() == {"schema", "payload"}:
-                self._has_envelope, document = True, {"payload": document["payload"]}
+                self._has_envelope = True
+                document = {"payload": document["payload"]}
             self._paths.update(islice(_walk(document, ()), _MAX_PATHS_PER_VALUE))
 
     def explain(self, *, names_fields: bool, is_unwrapped: bool) -> str | None:

@@ -44,9 +44,11 @@ class HexDigits:
         """Keep the digits in `term`. With a `pattern`, they are only its literal part, and the pattern decides."""
         self._parts = [part for part in term.split(_ELLIPSIS) if part] or [""]
         self.digits = "".join(self._parts)
-        self._pattern, self._has_prefix = pattern, has_prefix
+        self._pattern = pattern
+        self._has_prefix = has_prefix
         self._is_required = pattern is None or bool(_literal(condition))
-        digits, lacks_start = self.digits.encode(), term.startswith(_ELLIPSIS)
+        digits = self.digits.encode()
+        lacks_start = term.startswith(_ELLIPSIS)
         self.is_prefix = isinstance(condition, c.KeyStarts) and not lacks_start
         # The table cuts a key between any two digits.
         is_aligned = len(digits) % 2 == 0 and len(self._parts) == 1 and term.count(_ELLIPSIS) < 2

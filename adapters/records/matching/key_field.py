@@ -34,7 +34,8 @@ class KeyFieldTest(FieldTest):
             content = with_decimals(key_value(reading), reading)
         if not isinstance(content, dict | list):
             return False
-        uncompared, views = self._uncompared, field_views(content)
+        uncompared = self._uncompared
+        views = field_views(content)
         if reading is not None:
             views = self.with_hidden_views(views, reading)
             if reading.form is TextForm.CONNECT and "payload" in self._path.steps:

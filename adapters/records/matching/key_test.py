@@ -43,7 +43,8 @@ class KeyTest:
     """A condition on keys, and what it has learned about the stored ones."""
 
     def __init__(self, condition: c.Condition, keys: PartReader) -> None:
-        self.condition, self._keys = condition, keys
+        self.condition = condition
+        self._keys = keys
         self.typed: TypedKey | None = None
         self.size: int | None = None
         """The size of a key that was typed in a numeric format, and is compared as bytes."""

@@ -20,9 +20,11 @@ class MaskedRecord:
         headers: Headers,
         mask: Callable[[RecordContents, RecordPart], DecodedText | None],
     ) -> None:
-        self._stored, self._mask = stored, mask
+        self._stored = stored
+        self._mask = mask
         self._readings: dict[RecordPart, DecodedText | None] = {}
-        self.headers, self.timestamp = headers, stored.timestamp
+        self.headers = headers
+        self.timestamp = stored.timestamp
 
     def reading(self, part: RecordPart) -> DecodedText | None:
         """Return the masked text of the key or value, or None if its stored bytes may be shown."""

@@ -397,7 +397,8 @@ class DisplayMatcher:
 
     def _explain_fields(self, *, has_matches: bool) -> Iterator[str]:
         # The names inside a masked value can be data themselves.
-        names_fields, is_unwrapped = not self._commands.has_masks, self._values.is_interpreting
+        names_fields = not self._commands.has_masks
+        is_unwrapped = self._values.is_interpreting
         has_suggestion = False
         for field in self._rewriter.fields:
             hint = (

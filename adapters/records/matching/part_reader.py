@@ -43,7 +43,8 @@ _MAX_DIAGNOSED: Final = 100
 _HEAD: Final = slice(24)
 """The part of a value within which every detected format differs from plain text."""
 _INTEGER_FORMS: Final = {4: {TextForm.INT32}, 8: {TextForm.INT64}}
-_KEY, _VALUE = attrgetter("key"), attrgetter("value")
+_KEY = attrgetter("key")
+_VALUE = attrgetter("value")
 
 
 class PartReader:
@@ -59,7 +60,8 @@ class PartReader:
         decoder: Decoder | None = None,
         report: Callable[[str], object] = lambda _: None,
     ) -> None:
-        self.part, self.form = part, form
+        self.part = part
+        self.form = form
         self.process = None if form.is_explicit else commands.process_for(topic, part)
         self.is_interpreting = form is not DataFormat.TEXT or self.process is not None
         self.forms: set[TextForm] = set()
@@ -90,10 +92,13 @@ class PartReader:
         """Return the displayed text, or None if it is just the bytes. Raises `EvaluationPendingError`."""
         if record is self._last[0]:
             return self._last[1]
-        data, reading, self.envelope = self.data(record), None, None
+        data = self.data(record)
+        reading = None
+        self.envelope = None
         if data and (reading := self._decode(record, data)) is not None:
             if self.form is not DataFormat.TEXT and (payload := unwrap_envelope(reading)) is not reading:
-                self.envelope, reading = reading.text, payload
+                self.envelope = reading.text
+                reading = payload
                 if self.part is RecordPart.KEY and LOGICAL_NAME.search(data):
                     reading = replace(payload, underlying=partial(_stored_payload, self.envelope))
             self._add_form(data, reading)

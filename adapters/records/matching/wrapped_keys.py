@@ -49,7 +49,8 @@ class WrappedKey:
     def is_in(self, key: bytes, reading: DecodedText | None) -> bool:
         """Return whether a stored key, which is displayed as `reading`, contains the typed key."""
         if reading is not None and reading.inner and (window := split_window(key, is_stated=True)):
-            key, reading = window.key, reading.inner
+            key = window.key
+            reading = reading.inner
         is_decoded = reading is not None and (reading.is_json or reading.compression)
         if not is_decoded and is_binary_key(key):
             return self._is_in_binary(key) and not _is_small_number(key)
@@ -69,7 +70,8 @@ class WrappedKey:
     @cached_property
     def _may_be_whole(self) -> re.Pattern[bytes]:
         """Return a quick test that fails for the text at the start or in the middle of a longer identifier."""
-        text, size = re.escape(self._data), len(self._data)
+        text = re.escape(self._data)
+        size = len(self._data)
         lengths = re.escape(uvarint_bytes(size)[-1:] + uvarint_bytes(2 * size)[-1:])
         return re.compile(rb"%s(?:(?![\w.-])|(?<=[%s]%s))" % (text, lengths, text))
 
@@ -93,7 +95,8 @@ def _is_small_number(key: bytes) -> bool:
 
 def _is_whole(key: bytes, start: int, size: int) -> bool:
     """Return whether the text at this position is delimited, or follows its length in Protobuf's or Avro's way."""
-    before, after = key[max(0, start - 4) : start], key[start + size : start + 2 * size]
+    before = key[max(0, start - 4) : start]
+    after = key[start + size : start + 2 * size]
     following = after.decode("utf-8", "replace")
     if not _WORD_CHARACTER.search(before.decode("utf-8", "replace")[-1:] + following[:1]):
         return True

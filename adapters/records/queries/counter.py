@@ -105,7 +105,8 @@ def _text_at(index: int, group: GroupCount) -> str:
 
 def _with_empty_intervals(groups: Iterable[GroupCount], interval_ms: int) -> Iterator[GroupCount]:
     """Add rows for the intervals without records. A long gap, as after a record from 1970, gets only one."""
-    previous, added = None, 0
+    previous = None
+    added = 0
     for group in groups:
         at = time_ms(group.values[0])
         gap = () if previous is None or at is None else range(previous + interval_ms, at, interval_ms)

@@ -129,7 +129,8 @@ class FieldReader:
         return self._decoder.read_part(records[group.indexes[at]], part)
 
     def _whole(self, part: RecordPart, group: ReadingGroup, records: MixedRecords) -> FieldColumn:
-        reading, is_value = group.reading, part is RecordPart.VALUE
+        reading = group.reading
+        is_value = part is RecordPart.VALUE
         if reading is None:
             return _bytes_column(group.data, _NULLS[part], is_value=is_value)
         is_undecoded = reading.form is TextForm.TEXT and not reading.compression

@@ -18,7 +18,8 @@ _SEPARATOR: Final = re.compile(r"\s*,\s*|\s+")
 
 def parse_fields(text: str) -> tuple[RecordField, ...]:
     """Parse fields that are separated by commas or spaces. Raises ValueError with a user-facing message."""
-    fields, rest = [], text.strip()
+    fields = []
+    rest = text.strip()
     while True:
         fields.append(_parse_first(rest))
         if not (rest := rest[len(fields[-1].name) :]):

@@ -31,7 +31,9 @@ class LiveQuery:
     """A `RunningTail` for a spec with a query. Any change except the rate limit starts it again."""
 
     def __init__(self, cluster: TailedCluster, spec: TailSpec, decoder: Decoder, on_view: OnView) -> None:
-        self._cluster, self._decoder, self._on_view = cluster, decoder, on_view
+        self._cluster = cluster
+        self._decoder = decoder
+        self._on_view = on_view
         self._loop = asyncio.get_running_loop()
         self._start(spec, revision=0)
 
@@ -50,7 +52,8 @@ class LiveQuery:
         self._call_on_loop(self._cancel)
 
     def _start(self, spec: TailSpec, revision: int) -> None:
-        self._spec, self.view = spec, TailSnapshot(spec, filter_revision=revision)
+        self.view = TailSnapshot(spec, filter_revision=revision)
+        self._spec = spec
         self._buffer = RecordBuffer(spec.kept_bytes, spec.longest_value)
         self._runner = QueryRunner(self._cluster, spec, self._decoder, self._buffer.take)
         self._task = asyncio.create_task(self._run(self._runner), name=f"query of {spec.topic}")
@@ -74,7 +77,9 @@ class LiveQuery:
             await asyncio.sleep(max(_PUBLISH_INTERVAL_S, (time.thread_time() - began) / _MAX_PUBLISH_SHARE))
 
     def _publish(self) -> None:
-        view, buffer, groups = self._runner.view, self._buffer, self.view.groups
+        view = self._runner.view
+        buffer = self._buffer
+        groups = self.view.groups
         if self._spec.query.count_by is not None and (groups is None or groups.total != view.counts.matched):
             groups = self._runner.counts()
         self.view = replace(
@@ -92,7 +97,8 @@ class LiveQuery:
             self._cancel()
             self._start(spec, self.view.filter_revision + 1)
         elif spec.bytes_per_s != self._spec.bytes_per_s:
-            self._spec, context.spec = spec, replace(context.spec, bytes_per_s=spec.bytes_per_s)
+            context.spec = replace(context.spec, bytes_per_s=spec.bytes_per_s)
+            self._spec = spec
             context.budget.set(spec.bytes_per_s)
 
     def _cancel(self) -> None:

@@ -64,7 +64,8 @@ class _Forwarder(RecordQueue):
 
     def __init__(self, output: Output) -> None:
         super().__init__()
-        self._output, self._lock = output, asyncio.Lock()
+        self._output = output
+        self._lock = asyncio.Lock()
 
     async def take(self, records: Sequence[Record]) -> None:
         async with self._lock:
@@ -76,7 +77,9 @@ class QueryRunner:
 
     def __init__(self, cluster: TailedCluster, spec: TailSpec, decoder: Decoder, output: Output) -> None:
         query = spec.query
-        self._cluster, self._spec, self._output = cluster, spec, output
+        self._cluster = cluster
+        self._spec = spec
+        self._output = output
         context = SearchContext if is_multi_topic(spec.topic) else TailContext
         self.state = context(with_rack(_scan_spec(spec), cluster.target), _Forwarder(self._receive))
         decoder.samples = self.state.sampler.samples
@@ -115,14 +118,17 @@ class QueryRunner:
             self._end_early(StopReason.FAILED, str(error))
             raise
         finally:
-            self._has_ended, self._latest = True, None
+            self._has_ended = True
+            self._latest = None
 
     def _end_early(self, reason: StopReason, message: str) -> None:
         """Set why the query ended, even if its scan has already reached the end."""
-        self.state.stopped, self.state.sentence = reason, message
+        self.state.stopped = reason
+        self.state.sentence = message
 
     async def _scan(self) -> None:
-        context, cluster = self.state, self._cluster
+        context = self.state
+        cluster = self._cluster
         if isinstance(context, SearchContext):
             await Search(cluster, context, lambda _: None).run()
             return
@@ -182,7 +188,8 @@ class QueryRunner:
 
     async def _prefer_exact_keys(self, latest: LatestRecords) -> None:
         """Drop the keys that only resemble a typed key, in each topic where that key exists exactly as typed."""
-        before, has_newer = sum(latest.matches.values()), False
+        before = sum(latest.matches.values())
+        has_newer = False
         for topic, rest in self._filters.items():
             for wanted in self.topic_context(topic).filter, rest:
                 if isinstance(matcher := wanted.interpreter, DisplayMatcher) and matcher.prefer_exact_keys():
@@ -278,13 +285,15 @@ class QueryRunner:
 
 def _in_lists(records: Iterable[Record]) -> Iterator[list[Record]]:
     """Yield the records in lists that are small enough to decode at once."""
-    batch, size = [], 0
+    batch = []
+    size = 0
     for record in records:
         batch.append(record)
         size += len(record.value or b"")
         if len(batch) == _BATCH_RECORDS or size >= _BATCH_BYTES:
             yield batch
-            batch, size = [], 0
+            batch = []
+            size = 0
     if batch:
         yield batch
 

@@ -32,7 +32,8 @@ async def find_while_preparing(
             has_started = True
             await prepare(topic)
 
-    lookup.on_unconfirmed, is_valid = first.put_nowait, False
+    lookup.on_unconfirmed = first.put_nowait
+    is_valid = False
     try:
         with in_background(prepare_first()) as preparing:
             topic = await lookup.find()
@@ -49,7 +50,8 @@ async def find_while_preparing(
 
 def record_confirmation(context: TailContext, confirmation: Confirmation, *, is_first: bool) -> None:
     """Update the tail's doubt about its metadata, and name any stale broker in a note."""
-    before, doubt = context.doubt, confirmation.doubt(context.spec.topic)
+    before = context.doubt
+    doubt = confirmation.doubt(context.spec.topic)
     if is_first:
         context.doubt = doubt
     elif context.spec.follows:
@@ -75,4 +77,6 @@ def _leave_stale_leaders(context: TailContext, confirmation: Confirmation) -> No
     stale = {view.broker for view in confirmation.stale}
     for cursor in context.cursors.values():
         if cursor.leader in stale:
-            cursor.leader, cursor.preferred, cursor.trouble = NO_LEADER, None, "its leader has stale metadata"
+            cursor.leader = NO_LEADER
+            cursor.preferred = None
+            cursor.trouble = "its leader has stale metadata"

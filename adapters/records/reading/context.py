@@ -99,7 +99,8 @@ class TailContext:
         """True while the positions rest on the first broker's word alone."""
         self._total_seen = 0
         self._measured_bytes = self._measured_offsets = 0
-        self._byte_meter, self._record_meter = ThroughputMeter(), ThroughputMeter()
+        self._byte_meter = ThroughputMeter()
+        self._record_meter = ThroughputMeter()
         self._notes: list[str] = []
         self._filter_notes: set[str] = set()
 
@@ -126,7 +127,8 @@ class TailContext:
         """Record that a partition has a match, with a note if a key is in its own partition and in others."""
         if cursor.has_match:
             return
-        cursor.has_match, own = True, self.key_cursor
+        cursor.has_match = True
+        own = self.key_cursor
         if own is not None and own.has_match and sum(each.has_match for each in self.cursors.values()) > 1:
             self.note_for_filter(
                 f"The key is also in other partitions than {own.partition}, which was read first, so the records "
@@ -178,12 +180,14 @@ class TailContext:
 
     def disable_prediction(self, why: str) -> None:
         """Stop predicting the key's partition, so that all partitions are read regardless of the samples."""
-        self.why_distrusted, self.learner = why, None
+        self.why_distrusted = why
+        self.learner = None
         self.update_evidence()
 
     def reset_counts(self, looked_through: int) -> None:
         """Reset the counters after a change of filter or start. `looked_through` counts the refiltered records."""
-        self.seen, self.matched = looked_through, self.receiver.shown
+        self.seen = looked_through
+        self.matched = self.receiver.shown
         self.older = sum(map(self.count_older, self.receiver.window().chunks))
         for cursor in self.cursors.values():
             cursor.has_match = False
@@ -197,12 +201,17 @@ class TailContext:
 
     def _clear_losses(self) -> None:
         """Clear the record of deleted, corrupt and undecodable data, which reading again will find again."""
-        self.lost, self.damaged, self.has_undecoded = 0, 0, False
+        self.lost = 0
+        self.damaged = 0
+        self.has_undecoded = False
         while self._filter_notes:
             self.withdraw_note(self._filter_notes.pop())
         for cursor in self.cursors.values():
-            cursor.lost, cursor.damaged, cursor.was_truncated = 0, 0, False
-            cursor.offsets, cursor.is_start_compacted = OffsetAccount(), False
+            cursor.lost = 0
+            cursor.damaged = 0
+            cursor.was_truncated = False
+            cursor.offsets = OffsetAccount()
+            cursor.is_start_compacted = False
 
     def reset_positions(self) -> None:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""
@@ -213,11 +222,14 @@ class TailContext:
         self._clear_losses()
         for cursor in self.cursors.values():
             cursor.start = cursor.position = cursor.stop = cursor.end_withheld_at = None
-            cursor.last_epoch, cursor.is_added, cursor.is_out_of_range = -1, False, False
+            cursor.last_epoch = -1
+            cursor.is_added = False
+            cursor.is_out_of_range = False
             cursor.pending_from = cursor.missing_start = cursor.why_start_unknown = cursor.hides_records = (
                 None
             )
-            cursor.seen, cursor.reaches_back = 0, False
+            cursor.seen = 0
+            cursor.reaches_back = False
             cursor.stable_end = None
         self.wake.set()
 
@@ -233,7 +245,9 @@ class TailContext:
         self.order.refilter(None)
         self._clear_losses()
         for cursor in self.cursors.values():
-            cursor.position, cursor.last_epoch, cursor.pending_from = cursor.start, -1, None
+            cursor.position = cursor.start
+            cursor.last_epoch = -1
+            cursor.pending_from = None
             cursor.seen = 0
         self.wake.set()
 
@@ -257,7 +271,8 @@ class TailContext:
 
     def select_partitions(self) -> None:
         """Mark the partitions to read, and those that wait for the search key's partition."""
-        only, own = self.only_partition, self.key_cursor
+        only = self.only_partition
+        own = self.key_cursor
         self.defers_others = self.should_defer_others
         for index, cursor in self.cursors.items():
             cursor.is_read = self.filter.includes_partition(index) and only in (None, index)
@@ -336,7 +351,8 @@ class TailContext:
     def finish(self, reason: StopReason, sentence: str) -> None:
         """Stop the tail with a reason and a message, unless it has already stopped."""
         if self.stopped is None:
-            self.stopped, self.sentence = reason, sentence
+            self.stopped = reason
+            self.sentence = sentence
             self.generation += 1
             self.is_dirty = True
             self.wake.set()
@@ -380,7 +396,8 @@ class TailContext:
 
     def view(self) -> TailSnapshot:
         """Return an immutable snapshot of the tail's current state."""
-        counts, interpreter = self.counts(), self.filter.interpreter
+        counts = self.counts()
+        interpreter = self.filter.interpreter
         view = TailSnapshot(
             spec=self.spec,
             state=self.state,

@@ -35,7 +35,8 @@ async def adjust_starts_for_gaps(run: TailContext, pool: BrokerPool) -> None:
 
 
 async def _adjust_starts(run: TailContext, pool: BrokerPool, cursors: Sequence[PartitionCursor]) -> None:
-    start, generation = run.spec.start, run.generation
+    start = run.spec.start
+    generation = run.generation
     cursors = [cursor for cursor in cursors if run.filter.includes_partition(cursor.partition)]
     if (
         not isinstance(start, LastRecords)
@@ -77,7 +78,8 @@ async def _looks_dense(reader: PartitionReader, cursor: PartitionCursor, window:
 
 async def _count_back(reader: PartitionReader, cursor: PartitionCursor, window: range) -> int | None:
     """Return the start that yields a record for each offset of the window, or as many as can be found."""
-    nearby, log = NearbyRecords(reader, cursor.partition), range(cursor.log_start or 0, window.stop)
+    nearby = NearbyRecords(reader, cursor.partition)
+    log = range(cursor.log_start or 0, window.stop)
     try:
         records = await nearby.last(log, len(window))
     except AdapterError:

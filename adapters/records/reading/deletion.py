@@ -43,18 +43,24 @@ class DeletionEvidence:
     def found(self, topic: TopicDescription, broker: Address | None, now: float) -> None:
         """Record that a broker has described the topic."""
         self.replicas = frozenset(replica for partition in topic.partitions for replica in partition.replicas)
-        self._witness, self._responded_at = broker, now
-        self._is_uninterrupted, self._loaded_since, self.was_gone = True, None, False
+        self._witness = broker
+        self._responded_at = now
+        self._is_uninterrupted = True
+        self._loaded_since = None
+        self.was_gone = False
 
     def missing(self, broker: Address | None, now: float) -> None:
         """Record that a broker does not know the topic."""
         if broker != self._witness or now - self._responded_at > _MAX_BLIND_S:
             self.interrupted()
-        self._witness, self._responded_at = broker, now
+        self._witness = broker
+        self._responded_at = now
 
     def interrupted(self) -> None:
         """Record that a connection was lost, so that brokers may have restarted."""
-        self._is_uninterrupted, self._loaded_since, self.was_gone = False, None, False
+        self._is_uninterrupted = False
+        self._loaded_since = None
+        self.was_gone = False
 
     def is_check_due(self, now: float) -> bool:
         """Return whether to list all topics again, which is expensive on a large cluster."""

@@ -26,7 +26,8 @@ async def deliver_records(run: TailContext, topics: Sequence[TailContext] = ()) 
 
     `topics` holds the context of each topic if the tail reads several.
     """
-    pace, parts = StepTimer(), topics or (run,)
+    pace = StepTimer()
+    parts = topics or (run,)
     while True:
         run.found.clear()
         buffering = [(part, part.order.has_full) for part in parts if len(part.order)]

@@ -118,11 +118,14 @@ class TailEngine:
 
     def reset(self, pool: BrokerPool, lookup: TopicLookup) -> None:
         """Reset an ended engine so that it can run again over new connections."""
-        self._pool, self._lookup = pool, lookup
+        self._pool = pool
+        self._lookup = lookup
         self._starts = StartLookups(self.state, pool, lookup)
         self._readers.clear()
         self.state.clear_topic_state()
-        self._refreshed_at, self._unknown_since, self._idle_since = 0.0, None, None
+        self._refreshed_at = 0.0
+        self._unknown_since = None
+        self._idle_since = None
         self._deletion = DeletionEvidence()
 
     async def _coordinate(self) -> None:
@@ -177,7 +180,8 @@ class TailEngine:
 
     async def _refresh_metadata(self) -> None:
         """Fetch the partition leaders if a refresh is due, failing the tail on a fatal error."""
-        context, now = self.state, _loop_time()
+        context = self.state
+        now = _loop_time()
         is_needed = any(cursor.needs_leader or cursor.leader < 0 for cursor in context.cursors.values())
         pause = _METADATA_RETRY_S if is_needed or self._unknown_since is not None else _METADATA_INTERVAL_S
         if context.cursors and now - self._refreshed_at < pause:
@@ -201,14 +205,17 @@ class TailEngine:
         elif topic.id is None and self._was_seen_deleted():
             self._finish_recreated()
         else:
-            self._unknown_since, context.has_lost_connection = None, False
+            self._unknown_since = None
+            context.has_lost_connection = False
             self._deletion.found(topic, self._lookup.responder, _loop_time())
             self._set_outage(None)
             self._apply_metadata(topic)
 
     async def _find_topic(self) -> TopicDescription | None:
         """Return the topic as the brokers confirm it. The first lookup also positions the partitions."""
-        context, lookup, is_first = self.state, self._lookup, not self.state.cursors
+        context = self.state
+        lookup = self._lookup
+        is_first = not self.state.cursors
 
         async def prepare(topic: TopicDescription) -> None:
             self._apply_metadata(topic)
@@ -227,11 +234,13 @@ class TailEngine:
     def _set_outage(self, reason: str | None) -> None:
         """Set or clear the reason that the topic's leaders cannot be found."""
         if reason != self.state.outage:
-            self.state.outage, self.state.is_dirty = reason, True
+            self.state.outage = reason
+            self.state.is_dirty = True
 
     async def _handle_unknown_topic(self) -> None:
         """Stop the tail if the topic never existed or was deleted. Otherwise, wait for the brokers to load it."""
-        context, now = self.state, _loop_time()
+        context = self.state
+        now = _loop_time()
         if self._unknown_since is None:
             self._unknown_since = now
         self._deletion.missing(self._lookup.responder, now)
@@ -245,7 +254,8 @@ class TailEngine:
         if now - self._unknown_since < _UNKNOWN_TOPIC_GRACE_S:
             return
         if not context.cursors:
-            error, doubt = unknown_topic_error(context.spec.topic), context.doubt
+            error = unknown_topic_error(context.spec.topic)
+            doubt = context.doubt
             context.fail(
                 error if doubt is None else RequestError(error.code, error.name, f"{error} {doubt.sentence}")
             )
@@ -296,7 +306,8 @@ class TailEngine:
                 context.cursors[partition.index] = cursor
             is_newer = partition.leader_epoch >= cursor.leader_epoch
             if is_newer or cursor.leader < 0 or cursor.failures >= _MAX_FAILURES_PER_EPOCH:
-                cursor.leader, cursor.leader_epoch = partition.leader, partition.leader_epoch
+                cursor.leader = partition.leader
+                cursor.leader_epoch = partition.leader_epoch
             cursor.needs_leader = False
             if partition.leader < 0:
                 cursor.trouble = _NO_LEADER
@@ -347,7 +358,8 @@ class TailEngine:
 
         A fetch is abandoned if all its partitions have moved away.
         """
-        context, now = self.state, _loop_time()
+        context = self.state
+        now = _loop_time()
         for node, (reader, task) in list(self._readers.items()):
             if task.done():
                 del self._readers[node]
@@ -372,7 +384,8 @@ class TailEngine:
 
     def _finish_if_done(self) -> None:
         """End a bounded tail when all partitions are read, or when the rest have been stuck for too long."""
-        context, now = self.state, _loop_time()
+        context = self.state
+        now = _loop_time()
         if context.spec.follows or not context.cursors or context.stopped is not None:
             return
         selected = [cursor for cursor in context.cursors.values() if cursor.is_read]
@@ -405,7 +418,8 @@ class TailEngine:
                     f"Partition {cursor.partition} was truncated while reading: its end offset dropped from "
                     f"{cursor.stop:,} to {cursor.high_watermark:,}."
                 )
-                cursor.stop, cursor.was_truncated = cursor.position, True
+                cursor.stop = cursor.position
+                cursor.was_truncated = True
         if unread := [cursor for cursor in remaining if not cursor.is_done]:
             self.state.fail(UnreadablePartitionsError(unread))
         self.state.wake.set()
@@ -424,7 +438,8 @@ class TailEngine:
         if is_positioned and not (context.state is TailState.STARTING and self._starts.is_awaited):
             state = TailState.READING if has_more else TailState.WAITING
         if state is not context.state:
-            context.state, context.is_dirty = state, True
+            context.state = state
+            context.is_dirty = True
 
     async def _publish_periodically(self) -> None:
         """Publish a snapshot whenever something has changed, at most twenty times per second."""

@@ -30,10 +30,12 @@ async def skip_old_future_records(
     since_ms: int,
 ) -> dict[int, TimeResult]:
     """Return the results of a lookup for `since_ms`, moved past the records that are evidently older."""
-    corrected, slots = dict(results), asyncio.Semaphore(_CONCURRENCY)
+    corrected = dict(results)
+    slots = asyncio.Semaphore(_CONCURRENCY)
 
     async def correct(partition: int) -> None:
-        found, end = results[partition], ends[partition]
+        found = results[partition]
+        end = ends[partition]
         if not (isinstance(found, OffsetAndTimestamp) and is_future(found) and isinstance(end, int)):
             return
         nearby = NearbyRecords(reader, partition)
@@ -52,9 +54,11 @@ async def skip_old_future_records(
 
 def _after_old_records(records: Sequence[Record], since_ms: int) -> OffsetAndTimestamp | None:
     """Return the position after the last old record that precedes all current ones, or None if there is none."""
-    start, follows_old = None, False
+    start = None
+    follows_old = False
     for record in records:
-        position, is_old = OffsetAndTimestamp(record.offset, record.timestamp), record.timestamp < since_ms
+        position = OffsetAndTimestamp(record.offset, record.timestamp)
+        is_old = record.timestamp < since_ms
         if is_old:
             start = OffsetAndTimestamp(record.offset + 1, since_ms)
         elif not is_future(position):

@@ -55,8 +55,10 @@ class TopicLookup:
             self.pool, [self._topic], timeout_s=self._timeout_s, is_urgent=True, turn=self._turn
         )
         confirmation = self.confirmation = await check.run(self._take_first_view)
-        view, self._turn = confirmation.view, (self._turn or 0) + 1
-        self.responder, self.live_brokers = view.address, frozenset(view.brokers)
+        view = confirmation.view
+        self._turn = (self._turn or 0) + 1
+        self.responder = view.address
+        self.live_brokers = frozenset(view.brokers)
         return topic_or_none(describe_all([self._topic], view.metadata, confirmation)[self._topic])
 
     def _take_first_view(self, view: BrokerView) -> None:

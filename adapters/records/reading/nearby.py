@@ -36,7 +36,8 @@ class NearbyRecords:
         Offsets can have gaps, so the search goes back in growing steps.
         """
         found: list[Record] = []
-        end, span = offsets.stop, count
+        end = offsets.stop
+        span = count
         while end > offsets.start and len(found) < count and self.reads_left > 0:
             first = max(offsets.start, end - span)
             stream = self._open_stream(first, end)
@@ -46,7 +47,8 @@ class NearbyRecords:
             if not stream.is_done:
                 break  # These records are not adjacent to those already found.
             found = part + found
-            end, span = first, span * 4
+            end = first
+            span = span * 4
         return found[max(0, len(found) - count) :]
 
     def _open_stream(self, first: int, end: int) -> RecordStream:

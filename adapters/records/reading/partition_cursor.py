@@ -168,7 +168,8 @@ class PartitionCursor:
 
         An out-of-sync leader truncates the log. A follower may just be lagging, so it does not count.
         """
-        end, position = self.high_watermark, self.position
+        end = self.high_watermark
+        position = self.position
         if self.stop is None or end is None or position is None or self.preferred is not None:
             return False
         return end <= position < self.stop and self.pending_from is None

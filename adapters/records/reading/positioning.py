@@ -86,7 +86,8 @@ async def position_cursors(
     is_last_attempt: bool,
 ) -> None:
     """Look up and set the start offsets of these partitions, or record why that failed."""
-    generation, start = run.generation, run.spec.start
+    generation = run.generation
+    start = run.spec.start
     leaders = {cursor.partition: cursor.leader for cursor in cursors}
     committed = run.spec.isolation is Isolation.READ_COMMITTED
     earliest, (watermarks, latest, listed_at), at_time = await asyncio.gather(
@@ -155,7 +156,8 @@ async def reset_out_of_range(run: TailContext, lookup: TopicLookup) -> None:
         lookup.offsets(leaders, OffsetSpec.EARLIEST), lookup.offsets(leaders, OffsetSpec.LATEST)
     )
     for cursor in cursors:
-        first, end = earliest.get(cursor.partition), latest.get(cursor.partition)
+        first = earliest.get(cursor.partition)
+        end = latest.get(cursor.partition)
         if isinstance(first, int) and isinstance(end, int) and cursor.position is not None:
             _clamp_position(run, cursor, first, end)
 
@@ -176,7 +178,9 @@ def _clamp_position(context: TailContext, cursor: PartitionCursor, first: int, e
             "they could be read."
         )
     elif before > end:
-        cursor.position, cursor.last_epoch, cursor.was_truncated = end, -1, True
+        cursor.position = end
+        cursor.last_epoch = -1
+        cursor.was_truncated = True
         context.note(
             f"Partition {cursor.partition} was truncated to offset {end:,}, which removed records that were "
             "already read."
@@ -291,7 +295,8 @@ def _initialize_cursor(
         )
         return
     cursor.mark_healthy()
-    cursor.log_start, cursor.end = earliest, latest
+    cursor.log_start = earliest
+    cursor.end = latest
     cursor.high_watermark = cursor.first_end = max(watermark, latest)
     requested = (
         earliest if cursor.is_added else _requested_offset(start, cursor.partition, earliest, latest, since)

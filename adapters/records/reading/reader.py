@@ -58,7 +58,8 @@ _INITIAL_FETCH_BYTES: Final = 1 << 18
 """The size of the first fetch. It is small, because the connection speed is not yet known."""
 _MAX_GROWTH_FACTOR: Final = 32
 """The maximum ratio of the next fetch size to the size of the last response."""
-_QUICK_S, _SLOW_S = 0.25, 0.8
+_QUICK_S = 0.25
+_SLOW_S = 0.8
 """The transfer times below which the fetch size grows and above which it shrinks, to keep responses prompt."""
 _TRANSFER_ROUND_TRIPS: Final = 8
 """The link is idle for one round trip per fetch, so a transfer from a distant broker may take this many."""
@@ -106,7 +107,8 @@ class BrokerReader:
         scanner = self._scanner
         try:
             while True:
-                generation, cursors = self._context.generation, self._claim_partitions()
+                generation = self._context.generation
+                cursors = self._claim_partitions()
                 if not cursors and scanner.is_idle:
                     return
                 fetched = (self._take_probed(cursors) or await self._fetch(cursors)) if cursors else None
@@ -208,7 +210,8 @@ class BrokerReader:
         await context.budget.ready()
         if (delay_s := self._next_fetch_at - asyncio.get_running_loop().time()) > 0:
             await asyncio.sleep(delay_s)
-        self.requested, sent_at = tuple(cursors), asyncio.get_running_loop().time()
+        self.requested = tuple(cursors)
+        sent_at = asyncio.get_running_loop().time()
         for cursor in cursors:
             cursor.mark_waiting(sent_at)
         self._fetch_timeout = asyncio.timeout(None)
@@ -389,7 +392,8 @@ class BrokerReader:
             context.is_dirty = True
         cursor.mark_healthy()
         if part.high_watermark >= 0 and (cursor.end, cursor.high_watermark) != (end, part.high_watermark):
-            cursor.end, cursor.high_watermark = end, part.high_watermark
+            cursor.end = end
+            cursor.high_watermark = part.high_watermark
             context.is_dirty = True
         if cursor.stop is not None and cursor.first_end is not None and cursor.stable_end is None:
             # A transaction that was open at the start may have ended, which makes more records readable.
@@ -401,7 +405,8 @@ class BrokerReader:
 
     def _advance(self, cursor: PartitionCursor, fetched: RecordSet, leader_epoch: int) -> bool:
         """Move a cursor past a record set, and return whether it has moved."""
-        context, batches = self._context, fetched.batches
+        context = self._context
+        batches = fetched.batches
         if fetched.next_offset <= fetched.offset or fetched.offset != cursor.position:
             if not batches and fetched.header.end > fetched.header.start:
                 cursor.max_bytes = min(
@@ -409,7 +414,8 @@ class BrokerReader:
                 )
             return False
         context.measure_batches(batches)
-        self._last_served, cursor.max_bytes = cursor.partition, 0
+        self._last_served = cursor.partition
+        cursor.max_bytes = 0
         cursor.busy_until = asyncio.get_running_loop().time() + _BUSY_WINDOW_S
         cursor.position = fetched.next_offset
         if cursor.pending_from is None:
@@ -446,7 +452,8 @@ class BrokerReader:
             f"Partition {cursor.partition} was truncated to offset {end} after a leader change. Records shown "
             "from that offset onward no longer exist."
         )
-        cursor.position, cursor.last_epoch = min(cursor.position or end, end), NOTHING
+        cursor.position = min(cursor.position or end, end)
+        cursor.last_epoch = NOTHING
         cursor.was_truncated = True
 
     async def _wait_out_throttle(self, seconds: float) -> None:

@@ -148,7 +148,9 @@ class RecordBuffer:
         whole = self._open[0] if len(self._open) == 1 else ChainedRecords(self._open)
         self._chunks.append((self._next_number - self._open_count, whole, self._open_bytes))
         self._bytes += self._open_bytes
-        self._open, self._open_count, self._open_bytes = [], 0, 0
+        self._open = []
+        self._open_count = 0
+        self._open_bytes = 0
 
     def _truncate_value(self, record: Record) -> Record:
         """Return the record with its value truncated to the maximum length."""

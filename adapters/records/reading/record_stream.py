@@ -130,7 +130,8 @@ class RecordStream:
     async def drain(self, receive: Callable[[Sequence[RawRecord]], None]) -> None:
         """Pass the records of one fetch to `receive`, without building `Record` objects. Raises AdapterError."""
         fetched = self.fetched = await self._fetch()
-        start, stop = self.position, self.stop
+        start = self.position
+        stop = self.stop
         for batch in fetched.visible:
             is_whole = start <= batch.base_offset and batch.last_offset < stop and batch.records != LEGACY
             for chunk in iter_record_chunks(fetched.data, batch):

@@ -166,7 +166,8 @@ class _ParsedRecords:
 
     def flush(self) -> Iterator[ScanStep]:
         """Filter the records, and yield their step."""
-        raws, job = self.raws, self._job
+        raws = self.raws
+        job = self._job
         self.raws = []
         self.size = 0
         if raws:
@@ -197,7 +198,9 @@ def _scan_batch(
     job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter, parsed: _ParsedRecords
 ) -> Iterator[ScanStep]:
     """Yield the scan steps of one batch, skipping it if its timestamps or a byte search rule out a match."""
-    record_filter, is_whole, body = scan_filter.filter, job.is_whole(batch), None
+    record_filter = scan_filter.filter
+    is_whole = job.is_whole(batch)
+    body = None
     sample_count = scan_filter.claim_samples(batch.records) if is_whole else 0
     if is_whole and not sample_count and _is_outside_time_range(batch, record_filter):
         yield ScanStep(batch.records)
@@ -318,7 +321,8 @@ class _NeedleSearch:
     """
 
     def __init__(self, data: bytes, batches: Sequence[RecordBatch], needles: tuple[bytes, ...]) -> None:
-        start, end = batches[0].start, batches[-1].end
+        start = batches[0].start
+        end = batches[-1].end
         self._data = data
         self._last = {needle: find_last(data, needle, start, end) for needle in needles}
         self._next = dict.fromkeys(needles, -1)

@@ -135,7 +135,8 @@ class ResponseScanner:
 
         The tail fails if a regular expression takes too long or a decoder command fails.
         """
-        context, waiting = self._context, self._unfinished[partition]
+        context = self._context
+        waiting = self._unfinished[partition]
         while waiting:
             try:
                 await self._scan_set(waiting[0], pace)
@@ -153,7 +154,9 @@ class ResponseScanner:
 
     async def _scan_set(self, work: _SetScan, pace: StepTimer) -> None:
         """Filter batches and queue the matches for delivery, yielding to the event loop between steps."""
-        context, job, cursor = self._context, work.job, work.cursor
+        context = self._context
+        job = work.job
+        cursor = work.cursor
         for step in scan(job, context) if context.generation == work.generation else ():
             if context.generation != work.generation:
                 return
@@ -177,7 +180,8 @@ class ResponseScanner:
 
     def _begin(self, fetched: RecordSet) -> _SetScan:
         """Report what a record set lacks, and return the scan of its records."""
-        context, spec = self._context, self._context.spec
+        context = self._context
+        spec = self._context.spec
         cursor = context.cursors[fetched.header.partition]
         for damage in fetched.damage_before(cursor.stop):
             self._report_damage(cursor.partition, str(damage))
@@ -203,7 +207,8 @@ class ResponseScanner:
 
     def _end(self, work: _SetScan, pending_from: int | None) -> None:
         """Mark a record set as scanned, and wake the tasks that wait for its partition."""
-        context, cursor = self._context, work.cursor
+        context = self._context
+        cursor = work.cursor
         cursor.offsets = cursor.offsets.plus(work.account.after_reading(work.seen))
         cursor.pending_from = pending_from
         context.is_dirty = True

@@ -74,7 +74,8 @@ async def stream_tail(
     Each record is delivered once, and reading pauses while the queue is full.
     """
     spec = with_rack(spec, cluster.target)
-    pool, receiver = cluster.pool.sibling(), RecordQueue()
+    pool = cluster.pool.sibling()
+    receiver = RecordQueue()
     context = TailContext(spec, receiver)
     context.spec = replace(
         spec, filter=make_filter_adapter(registry_for(cluster.target), context, cluster.target)(spec.filter)
@@ -152,7 +153,8 @@ class LiveTail:
 
     def _apply_spec(self, spec: TailSpec) -> None:
         """Apply the changes in a new spec: bandwidth limit, partition selection, filter and start."""
-        before, self._applied_spec = self._applied_spec, spec
+        before = self._applied_spec
+        self._applied_spec = spec
         context = self._context
         if spec.bytes_per_s != before.bytes_per_s:
             context.spec = replace(context.spec, bytes_per_s=spec.bytes_per_s)
@@ -314,7 +316,9 @@ def make_filter_adapter(
 
     Data that cannot be decoded is reported in the tail's notes and hints. `target` provides the decoder commands.
     """
-    topic, formats, target = run.spec.topic, run.spec.formats, target or ConnectionConfig()
+    topic = run.spec.topic
+    formats = run.spec.formats
+    target = target or ConnectionConfig()
     commands = CommandReader(target.decoder_commands, has_masks=bool(target.mask_rules))
 
     def report_undecoded(message: str) -> None:
@@ -322,11 +326,13 @@ def make_filter_adapter(
         run.has_undecoded |= message != NO_JSON
         run.note_for_filter(message)
 
-    masks, matcher = Masks(target.mask_rules), DisplayMatcher
+    masks = Masks(target.mask_rules)
+    matcher = DisplayMatcher
     if target.visitor_masks is not None and target.mask_rules:
         from ktui.adapters.records.matching.visitor_matcher import VisitorMatcher
 
-        masks, matcher = target.visitor_masks(target.mask_rules), VisitorMatcher
+        masks = target.visitor_masks(target.mask_rules)
+        matcher = VisitorMatcher
     # An example key is shown in the format that it has, even if the user stated another.
     decoder = Decoder(
         registry, masks, formats=AUTO_FORMATS, commands=target.decoder_commands, samples=run.sampler.samples

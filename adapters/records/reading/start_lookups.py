@@ -56,7 +56,8 @@ class StartLookups:
 
     def start(self, *, is_last_attempt: bool) -> None:
         """Start the lookups that are due and not yet running."""
-        context, now = self._context, asyncio.get_running_loop().time()
+        context = self._context
+        now = asyncio.get_running_loop().time()
         due, lane = begin_positioning(context)
         covered = {cursor for lookup in self._running.values() for cursor in lookup.cursors}
         by_leader: defaultdict[int, list[PartitionCursor]] = defaultdict(list)
@@ -144,7 +145,8 @@ class StartLookups:
 
     def _silent_at(self, lookup: _Lookup, silence_s: float) -> float:
         """Return the loop time at which a leader will have been silent this long, excluding distance and logins."""
-        network, address = self._pool.network, self._pool.address_of(lookup.leader)
+        network = self._pool.network
+        address = self._pool.address_of(lookup.leader)
         since = max(lookup.started_at, self._heard_at(lookup.leader), network.logged_in_at())
         # Until it responds, only its TCP handshake shows that a broker is farther away than the others.
         connect_s = max((attempt.connect_s for attempt in network.attempts.values()), default=0.0)

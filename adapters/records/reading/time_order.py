@@ -71,7 +71,8 @@ class _PartitionQueue:
 
     def add(self, origin: BatchOrigin, columns: RecordColumns) -> None:
         """Append records to the last segment if it is short, and otherwise as a new segment."""
-        size, times = columns.size(), columns.timestamps
+        size = columns.size()
+        times = columns.timestamps
         # Timestamps are usually in order, and checking that is much faster than a running maximum.
         if times[0] < max(1, self.read_to) or times != sorted(times):
             times = list(accumulate([at or -1 for at in times], max, initial=self.read_to))[1:]
@@ -90,7 +91,8 @@ class _PartitionQueue:
     def take(self, until: int) -> _Run | None:
         """Remove and return the records of the first segment up to the time `until`, or None if there are none."""
         first = self.segments[0]
-        start, stop = first.start, bisect_right(first.times, until, first.start)
+        start = first.start
+        stop = bisect_right(first.times, until, first.start)
         if stop == start:
             return None
         size = first.kept * (stop - start) // (len(first.times) - start)

@@ -54,7 +54,8 @@ def mark_unconfirmed(run: TailContext, cursors: Sequence[PartitionCursor]) -> No
     """Record that more records may follow the ends of these partitions, so that no result counts as complete."""
     for cursor in cursors:
         # The high watermark was fetched after the refusal and may be final, so the end must be listed once more.
-        cursor.first_end, cursor.end_withheld_at = None, (cursor.leader_epoch, None)
+        cursor.first_end = None
+        cursor.end_withheld_at = (cursor.leader_epoch, None)
     selected = [cursor.partition for cursor in cursors if run.filter.includes_partition(cursor.partition)]
     if selected and run.spec.follows:
         partitions = format_partitions(selected)
@@ -77,7 +78,9 @@ async def confirm_ends(run: TailContext, lookup: TopicLookup) -> None:
         return
     for cursor, state in changed.items():
         if isinstance(end := ends.get(cursor.partition), int):
-            cursor.first_end, cursor.end_withheld_at, run.is_dirty = end, None, True
+            cursor.first_end = end
+            cursor.end_withheld_at = None
+            run.is_dirty = True
         elif is_withheld(end):
             cursor.end_withheld_at = state
 

@@ -65,8 +65,10 @@ class ResendDraft:
 
     def apply_edits(self, typed: FieldTexts) -> EditResult:
         """Validate the typed fields and build the new record. Fields that are not given keep their original text."""
-        texts, errors = {**self.texts, **typed}, {}
-        topic, encoded = texts["topic"].strip(), {}
+        texts = {**self.texts, **typed}
+        errors = {}
+        topic = texts["topic"].strip()
+        encoded = {}
         for name, part in (("key", self.key), ("value", self.value)):
             try:
                 is_cleared = name == "key" and part.text and not texts[name]
@@ -196,7 +198,8 @@ def changed_fields(old: object, new: object, path: str = "") -> Iterator[str]:
             child_paths = {name: f"{path}.{name}" if path else name for name in (*old, *new)}
         case list(), list():
             child_paths = {index: f"{path}[{index}]" for index in range(max(len(old), len(new)))}
-            old, new = dict(enumerate(old)), dict(enumerate(new))
+            old = dict(enumerate(old))
+            new = dict(enumerate(new))
         case _:
             if dump_exact_json(old) != dump_exact_json(new):
                 yield f"{path or 'value'}: {format_value_change(dump_exact_json(old), dump_exact_json(new))}"

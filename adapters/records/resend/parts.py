@@ -108,7 +108,8 @@ def schema_encoded_part(
     reencoded = _encode_with_schema(encoder, _parse_content(reading.text))
     if not encoder.before and schema_id(data) is not None and data[PREFIX:] in (reencoded, b"\0" + reencoded):
         # The schema comes from a file, but the producer still prefixed the content with a schema ID.
-        encoder, reencoded = replace(encoder, before=data[: len(data) - len(reencoded)]), data
+        encoder = replace(encoder, before=data[: len(data) - len(reencoded)])
+        reencoded = data
     is_exact = reencoded == data or data.endswith(reading.text.encode("utf-8", "surrogatepass"))
     note = " ".join(filter(None, (f"encoded with {reading.schema}", reading.short_type)))
     return EditablePart(

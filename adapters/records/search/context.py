@@ -42,7 +42,8 @@ class SearchContext(TailContext):
             )
             if self.spec.delivery is not Delivery.BY_TIME:
                 topic.receiver = self.receiver
-            topic.found, topic.budget = self.found, self.budget
+            topic.found = self.found
+            topic.budget = self.budget
             topic.order = TimestampMerger(min(MAX_HELD_BYTES, _MAX_HELD_TOTAL // len(names)))
             self.topics[name] = topic
 
@@ -71,9 +72,11 @@ class SearchContext(TailContext):
         """Build a snapshot of the whole search from the snapshots of its topics."""
         for name, topic in self.topics.items():
             if topic.is_dirty:
-                topic.is_dirty, self._snapshots[name] = False, topic.view()
+                self._snapshots[name] = topic.view()
+                topic.is_dirty = False
         snapshots = tuple(self._snapshots[name] for name in self.topics)
-        own, counts = super().view(), self._total_counts([snapshot.counts for snapshot in snapshots])
+        own = super().view()
+        counts = self._total_counts([snapshot.counts for snapshot in snapshots])
         view = replace(
             own,
             state=self.state if self.state is TailState.ENDED else _least_advanced_state(snapshots),

@@ -163,7 +163,8 @@ class Search:
 
     def _record_stop_reason(self) -> None:
         """Record why the search ended, based on how its topics ended, unless it has already stopped."""
-        context, failed = self.state, self.state.failed_topics
+        context = self.state
+        failed = self.state.failed_topics
         if context.stopped is not None:
             return
         if not failed:
@@ -271,7 +272,8 @@ class LiveSearch:
             self._cancel_task()
             self._start_search(spec, context.filter_revision + 1)
         elif spec.bytes_per_s != self._spec.bytes_per_s:
-            self._spec, context.spec = spec, replace(context.spec, bytes_per_s=spec.bytes_per_s)
+            context.spec = replace(context.spec, bytes_per_s=spec.bytes_per_s)
+            self._spec = spec
             context.budget.set(spec.bytes_per_s)
             context.is_dirty = True
 

@@ -150,7 +150,8 @@ class BufferedWriter:
 
     async def close(self) -> None:
         """Stop at once, and give up on unacknowledged records."""
-        sender, self._sender = self._sender, None
+        sender = self._sender
+        self._sender = None
         self._collect_results()
         if sender is not None:
             sender.cancel()

@@ -60,7 +60,8 @@ class LineReport:
 
     def sentences(self) -> Iterator[str]:
         """Yield the state of the lines and the way to continue, or nothing if no line can be stored."""
-        first, last = self.first_open, self.next_line - 1
+        first = self.first_open
+        last = self.next_line - 1
         if last < 1:
             return
         if first > 1:

@@ -51,7 +51,8 @@ def is_recording(temporary: Path) -> bool:
 
 def cache_recorded_archive(temporary: Path) -> None:
     """Move the class archive of a cleanly stopped server into the cache, if the server wrote one."""
-    name, recorded = temporary / _NAME_FILE, temporary / _RECORDED_FILE
+    name = temporary / _NAME_FILE
+    recorded = temporary / _RECORDED_FILE
     if not (name.exists() and recorded.exists()):
         return
     cached = _cache_dir() / name.read_text(encoding="utf-8")

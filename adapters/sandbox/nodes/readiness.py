@@ -86,7 +86,8 @@ def _parse_broker_ids(response: bytes) -> frozenset[int]:
     The response holds the correlation ID, the brokers (ID, host, port and rack), the controller ID and the
     topics.
     """
-    brokers, position = [], 8
+    brokers = []
+    position = 8
     (count,) = struct.unpack_from(">i", response, 4)
     for _ in range(count):
         (broker,) = struct.unpack_from(">i", response, position)

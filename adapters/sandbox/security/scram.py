@@ -83,7 +83,8 @@ def _encode_compact_bytes(data: bytes) -> bytes:
 
 def _is_success(response: bytes) -> bool:
     """Return whether the response has results and none of them is an error."""
-    count, position = response[_RESULTS_POSITION] - 1, _RESULTS_POSITION + 1
+    count = response[_RESULTS_POSITION] - 1
+    position = _RESULTS_POSITION + 1
     for _ in range(count):
         position += response[position]
         (error,) = struct.unpack_from(">h", response, position)

@@ -213,9 +213,11 @@ class DiscoveredAccess:
         # A route that this process has used may only be interrupted, whatever the record says.
         retry_s = min(_RETRY_S[self.reach], _RETRY_S[Reach.DOUBTFUL] if self._has_had_session else inf)
         if self._route.state is RouteState.REJECTED and (precedes_read or self.failure is None):
-            retry_s, always_waits = _FRESH_S, True
+            retry_s = _FRESH_S
+            always_waits = True
         if precedes_read and self.is_gone:
-            retry_s, always_waits = _RETRY_S[Reach.DOWN], True
+            retry_s = _RETRY_S[Reach.DOWN]
+            always_waits = True
         is_due = self._expects_access or time.monotonic() - self._attempted_at >= retry_s
         if self._attempt is None or (self._attempt.done() and is_due and self._session is None):
             self._attempt = asyncio.create_task(self._dial(), name="discover ZooKeeper")
@@ -278,7 +280,8 @@ class DiscoveredAccess:
 
     async def _open_in_turn(self, servers: Sequence[SrvrQuery], is_known_up: bool) -> None:
         """Open a session on a route that may reject it, unless that has just happened to any process."""
-        lock, deadline = self._route.session_lock, time.monotonic() + RESPONSE_TIMEOUT_S
+        lock = self._route.session_lock
+        deadline = time.monotonic() + RESPONSE_TIMEOUT_S
         while not (is_locked := lock.try_acquire()) and time.monotonic() < deadline:  # noqa: ASYNC110
             await asyncio.sleep(_LOCK_POLL_S)
         self._is_opening = True
@@ -305,7 +308,8 @@ class DiscoveredAccess:
             if found is None or found != self._cluster_id:
                 reason = f"it belongs to cluster {found}" if found else "its cluster ID is hidden or missing"
                 return DialFailure(Cause.UNUSABLE, reason)
-            self._session, self._has_had_session = session, True
+            self._session = session
+            self._has_had_session = True
         except (AdapterError, TimeoutError) as error:
             return _session_failure(error) if any(query.response for query in servers) else CLOSED
         finally:
@@ -317,7 +321,9 @@ class DiscoveredAccess:
         self._route.update(failure, is_known_up=is_known_up)
         if failure is not None and had_session:
             self._route.save_failed_session(failure)
-        self.failure, self._expects_access, self._attempted_at = failure, failure is None, time.monotonic()
+        self.failure = failure
+        self._expects_access = failure is None
+        self._attempted_at = time.monotonic()
         self._is_first_session_owed = False
 
 

@@ -55,7 +55,8 @@ class LastValues:
 
     def take_changed(self) -> set[str]:
         """Return the topics that got other values since the last call, so that every screen can follow."""
-        changed, self._changed = self._changed, set()
+        changed = self._changed
+        self._changed = set()
         return changed
 
     def drop_recreated(self, names: Collection[str]) -> None:

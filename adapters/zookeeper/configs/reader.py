@@ -81,7 +81,9 @@ class TopicConfigReader:
         topic_ids: Mapping[str, bytes | None],
     ) -> None:
         self.identity = pool.identity
-        self._pool, self._target, self._policy = pool, target, pool.guard.policy
+        self._pool = pool
+        self._target = target
+        self._policy = pool.guard.policy
         self._cluster_id = cluster_id = pool.identity.cluster_id if pool.identity else None
         self._is_disabled = self._policy.is_overridden or not (target.zookeeper or may_discover(target))
         self._broker = RandomBroker(pool, cluster_id)
@@ -317,7 +319,8 @@ class TopicConfigReader:
                 # Only the bootstrap address responds, which says nothing about ZooKeeper.
                 self._next_search_at = time.monotonic() + _SEARCH_RETRY_S
                 return
-            broker, link = chosen[0], _redirect(link, chosen[1])
+            broker = chosen[0]
+            link = _redirect(link, chosen[1])
         configs: Configs = {}
         with suppress(RequestError):
             keys = (*BROKER_KEYS, *DISCOVERY_KEYS)
@@ -343,12 +346,15 @@ class TopicConfigReader:
 
     def _discover(self, configs: Configs, hosts: Sequence[str]) -> DiscoveredAccess | None:
         """Return an access to the ensemble, or None if its address is unusable or already in use."""
-        target, self._located_at = self._target, time.monotonic()
+        target = self._target
+        self._located_at = time.monotonic()
         if target.zookeeper is None:
             # Only an address that the user has given gets credentials.
-            ensemble, config = discovered_ensemble(configs, hosts), ZkConfig(via=target.via)
+            ensemble = discovered_ensemble(configs, hosts)
+            config = ZkConfig(via=target.via)
         else:
-            ensemble, config = parse_ensemble(target.zookeeper, "--zookeeper"), load_target_zk_config(target)
+            ensemble = parse_ensemble(target.zookeeper, "--zookeeper")
+            config = load_target_zk_config(target)
         if isinstance(ensemble, str):
             self.undiscovered_reason = ensemble
             return None

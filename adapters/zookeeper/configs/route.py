@@ -127,14 +127,16 @@ class RouteRecord:
     def save_failed_session(self, failure: DialFailure) -> None:
         """Spare the servers of an ensemble without access another session for a while."""
         if self.state.lacks_access and not self._is_given:
-            self._own_failure, self._own_failure_at = failure, time.monotonic()
+            self._own_failure = failure
+            self._own_failure_at = time.monotonic()
             self._failed_session.save(route=self._key, **failure._asdict())
 
     def recent_failed_session(self) -> DialFailure | None:
         """Return the failure of a session that is too recent to repeat. Authentication fails on every route."""
         if time.monotonic() - self._own_failure_at < NO_ACCESS_RETRY_S:
             return self._own_failure
-        age_s, saved = self._failed_session.age_s(), self._failed_session.load()
+        age_s = self._failed_session.age_s()
+        saved = self._failed_session.load()
         if (
             self._is_given
             or age_s is None

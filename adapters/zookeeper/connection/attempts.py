@@ -92,13 +92,17 @@ class ConnectAttempts:
         """Record that the connected server has ended the session, because it was not authenticated."""
         if self.peer is not None:
             (_, port), host = self.peer
-            address, reason = Address(host, port), "the ensemble requires SASL authentication"
+            address = Address(host, port)
+            reason = "the ensemble requires SASL authentication"
             error = ZooKeeperConnectError(str(address), ConnectStep.SASL, reason, FailureKind.SASL_REQUIRED)
             self._failures = {address: error}
 
     def succeeded(self, sockaddr: tuple[str, int], name: str) -> None:
         """Record the server that was reached, and clear the progress and failures."""
-        self.peer, self.progress, self.rounds, self._failures = (sockaddr, name), None, 0, {}
+        self.peer = (sockaddr, name)
+        self.progress = None
+        self.rounds = 0
+        self._failures = {}
         self._trying_since = None
 
     def are_refused(self, most_s: float) -> bool:
@@ -108,7 +112,8 @@ class ConnectAttempts:
         A server whose data was recreated does this forever to a session that has seen a later transaction than
         the server has.
         """
-        progress, since = self.progress, self._trying_since
+        progress = self.progress
+        since = self._trying_since
         is_refusal = progress is not None and progress.step is ConnectStep.PROTOCOL
         return is_refusal and since is not None and time.monotonic() > since + most_s
 
@@ -163,7 +168,8 @@ def server_version(
     sockaddr: tuple[str, int], name: str, tls: ssl.SSLContext | None, via: Tunnel | None
 ) -> tuple[int, int] | None:
     """Return a server's major and minor version from the `srvr` command, or None if the command is unavailable."""
-    response, deadline = b"", time.monotonic() + CONNECT_TIMEOUT_S
+    response = b""
+    deadline = time.monotonic() + CONNECT_TIMEOUT_S
     with contextlib.suppress(OSError), dial(sockaddr, name, tls, via) as sock:
         sock.sendall(b"srvr")
         while (version := parse_version(response)) is None and time.monotonic() < deadline:

@@ -27,7 +27,8 @@ class BufferedSocket:
     def recv(self, most: int) -> bytes:
         """Return up to `most` bytes, or b"" at the end of the stream. An empty buffer is refilled from the socket."""
         if self._position == len(self._buffer):
-            self._buffer, self._position = b"", 0
+            self._buffer = b""
+            self._position = 0
             self._buffer = self._sock.recv(max(most, READ_BUFFER_BYTES))
         data = self._buffer[self._position : self._position + most]
         self._position += len(data)

@@ -118,7 +118,8 @@ class ZNodeReader(ABC):
         try:
             return await self._request_extended(request) or b""
         except NotSupportedError:
-            self._has_multi_read, self._was_unsupported = False, True
+            self._has_multi_read = False
+            self._was_unsupported = True
             raise NoResponseError(
                 "ZooKeeper is older than 3.6, so znodes will be read one at a time"
             ) from None

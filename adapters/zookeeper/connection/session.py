@@ -184,7 +184,8 @@ class _TrackingConnectionHandler(ConnectionHandler):  # type: ignore[misc]
         except (ConnectionDropped, OSError) as error:
             self._attempts.failed(_underlying_error(error))
             # kazoo reports neither of these publicly while it is disconnected.
-            session_id, timeout_ms = self.client._session_id, self.client._session_timeout  # noqa: SLF001
+            session_id = self.client._session_id  # noqa: SLF001
+            timeout_ms = self.client._session_timeout  # noqa: SLF001
             if session_id and self._attempts.are_refused(timeout_ms / 1000):
                 raise SessionExpiredError("no server accepted the session on reconnect") from error
             raise
@@ -361,7 +362,8 @@ class KazooSession(ZNodeReader):
                 )
                 self._missed_chroot += 1
                 await asyncio.sleep(CHROOT_RETRY_INTERVAL_S)
-        self._no_chroot, self._missed_chroot = None, 0
+        self._no_chroot = None
+        self._missed_chroot = 0
 
     async def _probe_multi_read(self) -> bool:
         """Return whether the connected server supports multiRead, by its version or else by a trial request."""

@@ -42,7 +42,8 @@ class SrvrQuery:
 
     def run(self) -> None:
         """Query the server. This blocks."""
-        steps, host = [ConnectStep.CONNECT], self.address.host
+        steps = [ConnectStep.CONNECT]
+        host = self.address.host
         tls = self._config.tls.context() if self._config.tls else None
         try:
             if self._only_connects:

@@ -118,7 +118,8 @@ def load_target_zk_config(target: ConnectionConfig) -> ZkConfig:
     from ktui.adapters.authentication.server_properties import ServerProperties
 
     server = ServerProperties(target.server_config)
-    entries, module = server.zookeeper_tls(), server.zookeeper_login()
+    entries = server.zookeeper_tls()
+    module = server.zookeeper_login()
     if module is not None and unusable_reason(module) is None:
         entries[INLINE] = PropertyEntry(format_jaas(LoginModule("DigestLoginModule", module.options)), 0)
     return replace(_build_config(entries, server.path), via=target.via)

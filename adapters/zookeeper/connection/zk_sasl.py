@@ -66,7 +66,8 @@ def _extract_credentials(module: LoginModule) -> ZkSasl:
     """Return the credentials in a JAAS login module. Raises ConfigError if it is unsupported or incomplete."""
     if module.short_name not in _MODULES:
         raise ConfigError(f"{module.short_name} is not supported; use DigestLoginModule (DIGEST-MD5)")
-    username, password = module.options.get("username"), module.options.get("password")
+    username = module.options.get("username")
+    password = module.options.get("password")
     if not username or not password:
         raise ConfigError("the login module requires a username and a password")
     return ZkSasl(username, Secret(password))

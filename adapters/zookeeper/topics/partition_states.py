@@ -107,7 +107,9 @@ def _decode_with_regex(response: bytes, offset: int) -> PartitionStateColumns | 
     if offset + covered + len(END) != len(response):
         return None
     stat_fields = _stats_struct(len(matches)).unpack(b"".join(stats))
-    written, mtimes, versions = stat_fields[::3], stat_fields[1::3], stat_fields[2::3]
+    written = stat_fields[::3]
+    mtimes = stat_fields[1::3]
+    versions = stat_fields[2::3]
     try:
         for text in set(controller_epochs):
             parse_partition_state(b'{"leader":0,"leader_epoch":%s}' % text)

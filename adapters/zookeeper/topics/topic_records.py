@@ -129,6 +129,7 @@ def pack_requests(spans: Iterable[TopicSpan]) -> Iterator[NodesRequest]:
         nodes += len(span.rows) + 1
         if nodes >= NODES_PER_REQUEST:
             yield NodesRequest(tuple(batch))
-            batch, nodes = [], 0
+            batch = []
+            nodes = 0
     if batch:
         yield NodesRequest(tuple(batch))

@@ -193,16 +193,20 @@ class TopicStore:
         request.
         """
         outcome = ReadOutcome()
-        group, response_hash = question.group, hash(answer)
+        group = question.group
+        response_hash = hash(answer)
         if group is not None and group.hashes.get(question.mark) == response_hash:
             return outcome
         topic_nodes, offset = decode_node_batch(answer, most=sum(span.with_node for span in question.spans))
-        states, expected = decode_partition_states(answer, offset), question.size
+        states = decode_partition_states(answer, offset)
+        expected = question.size
         if len(topic_nodes) + len(states.leaders) != expected:
             raise ProtocolError(
                 f"ZooKeeper returned {len(topic_nodes) + len(states.leaders)} of {expected} requested znodes"
             )
-        nodes, first, changed = iter(topic_nodes), 0, list[KnownTopic]()
+        nodes = iter(topic_nodes)
+        first = 0
+        changed = list[KnownTopic]()
         for record, rows, with_node in question.spans:
             last = first + len(rows)
             node = next(nodes) if with_node else None
@@ -229,7 +233,8 @@ class TopicStore:
         reported yet.
         """
         before = (record.id, record.table, record.moving, record.adding)
-        partitions, incarnation = record.partitions, record.version[0]
+        partitions = record.partitions
+        incarnation = record.version[0]
         if node is not None and not self._apply_topic_node(record, node):
             outcome.vanished += [record.name] if node.error == NO_NODE else []
             return False
@@ -263,8 +268,10 @@ class TopicStore:
         is_new = node.czxid != record.version[0]
         record.newest = -1 if is_new else record.newest
         _record_write(record, node.mzxid, node.mtime)
-        record.version, record.id = version, decoded.id
-        record.moving, record.adding = decoded.moving, decoded.adding
+        record.version = version
+        record.id = decoded.id
+        record.moving = decoded.moving
+        record.adding = decoded.adding
         record.table = _with_assignment(b"" if is_new else record.table, decoded)
         return True
 
@@ -288,7 +295,8 @@ class TopicStore:
         if rows:
             newest = max(states.written)
             _record_write(record, newest, states.mtimes[states.written.index(newest)])
-        replicas, offline = raw_column(table, Column.REPLICAS), raw_column(table, Column.OFFLINE)
+        replicas = raw_column(table, Column.REPLICAS)
+        offline = raw_column(table, Column.OFFLINE)
         columns = (states.leaders, states.epochs, replicas, states.in_sync, offline, states.versions)
         record.put_table(b"".join(columns))
         self.unreadable.pop(record.name, None)
@@ -301,9 +309,12 @@ class TopicStore:
 
         This is the slow path for states that are incomplete, unreadable or older than the stored ones.
         """
-        rows, cells = record.partitions, array("i")
+        rows = record.partitions
+        cells = array("i")
         cells.frombytes(record.table)
-        epochs, in_sync, versions = rows * Column.LEADER_EPOCH, rows * Column.ISR, rows * Column.VERSION
+        epochs = rows * Column.LEADER_EPOCH
+        in_sync = rows * Column.ISR
+        versions = rows * Column.VERSION
         newest = record.newest
         *columns, faults = states
         for position, (row, state) in enumerate(zip(indexes, zip(*columns, strict=True), strict=True)):
@@ -315,7 +326,9 @@ class TopicStore:
                     continue  # The last known state is more useful than a half-deleted one.
             elif version < cells[versions + row] and written <= newest:
                 continue  # The state comes from a lagging server.
-            cells[row], cells[epochs + row], cells[in_sync + row] = leader, epoch, isr
+            cells[row] = leader
+            cells[epochs + row] = epoch
+            cells[in_sync + row] = isr
             cells[versions + row] = version
             _record_write(record, written, mtime)
         if faults:
@@ -330,7 +343,8 @@ class TopicStore:
 def _record_write(record: KnownTopic, mzxid: int, mtime: int) -> None:
     """Store the transaction ID and time of a write if it is the topic's newest."""
     if mzxid > record.newest:
-        record.newest, record.written_at = mzxid, mtime / 1000 if mtime > 0 else None
+        record.newest = mzxid
+        record.written_at = mtime / 1000 if mtime > 0 else None
 
 
 def _with_assignment(table: bytes, node: TopicNode) -> bytes:
@@ -338,7 +352,8 @@ def _with_assignment(table: bytes, node: TopicNode) -> bytes:
 
     New partitions are added as not loaded, and surplus ones are dropped.
     """
-    size, current_size = len(node.replicas), count_partitions(table)
+    size = len(node.replicas)
+    current_size = count_partitions(table)
     if not current_size:
         before, after = _unloaded_columns(size)
         return before + node.replicas.tobytes() + after

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from ktui.adapters.acls.model import AclEntry, AclPatternType, Permission, ResourceKind
 
-ALICE, BOB, ALL_USERS = "User:alice", "User:bob", "User:*"
+ALICE = "User:alice"
+BOB = "User:bob"
+ALL_USERS = "User:*"
 
 
 def make_acl(operation: str, **changes: str) -> AclEntry:

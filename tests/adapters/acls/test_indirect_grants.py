@@ -12,8 +12,11 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mo
 from ktui.tui.views.acls.rows import topic_rows
 from tests.adapters.acls.sample_acls import ALICE, BOB, make_acl
 
-ALLOWED, DENIED, UNKNOWN = AccessDecision.ALLOWED, AccessDecision.DENIED, AccessDecision.UNKNOWN
-KRAFT, ZOOKEEPER = IndirectGrants(True, True), IndirectGrants(False, True)
+ALLOWED = AccessDecision.ALLOWED
+DENIED = AccessDecision.DENIED
+UNKNOWN = AccessDecision.UNKNOWN
+KRAFT = IndirectGrants(True, True)
+ZOOKEEPER = IndirectGrants(False, True)
 DENY_TOPIC = make_acl("All", permission=Permission.DENY)
 
 

@@ -22,7 +22,9 @@ DOWN = cluster(with_isr("a", (1, 2)), with_isr("b", (1, 2)), states={3: BrokerSt
 
 def alerts(seconds: int, snapshot_at: Callable[[int], ClusterSnapshot]) -> list[tuple[int, str]]:
     """Return the second and a description of each alert that fires or resolves."""
-    detector, tracker, changes = ProblemDetector(), AlertTracker("prod"), []
+    detector = ProblemDetector()
+    tracker = AlertTracker("prod")
+    changes = []
     for second in range(seconds):
         snapshot = snapshot_at(second)
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second))
@@ -93,7 +95,8 @@ def test_flapping_broker_raises_a_critical_alert_if_writes_are_rejected_during_i
 
 def test_clock_jump_does_not_shorten_the_pending_period_of_a_critical_alert() -> None:
     state = ClusterState(REJECTING, problems=ProblemDetector().check(REJECTING, now=NOW))
-    tracker, sightings = AlertTracker("prod"), list(problem_sightings(state, lambda _: {}))
+    tracker = AlertTracker("prod")
+    sightings = list(problem_sightings(state, lambda _: {}))
     for second in range(20):
         tracker.update(sightings, lambda *_: False, NOW + second)
 

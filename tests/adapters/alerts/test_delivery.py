@@ -56,7 +56,8 @@ class Scenario:
     """An alert tracker whose problems appear and resolve."""
 
     def __init__(self) -> None:
-        self.book, self._now = AlertTracker("prod"), BEGIN
+        self.book = AlertTracker("prod")
+        self._now = BEGIN
 
     def set_problems(self, *keys: str) -> None:
         """Report exactly these problems for longer than the pending period."""
@@ -82,7 +83,8 @@ def test_webhook_receives_firing_and_resolved_alerts_in_the_alertmanager_webhook
     assert [(one.document["version"], one.document["status"]) for one in hook.posted] == [
         ("4", "firing"), ("4", "resolved"),
     ]  # fmt: skip
-    (began,), (ended,) = first.document["alerts"], second.document["alerts"]
+    (began,) = first.document["alerts"]
+    (ended,) = second.document["alerts"]
     assert began["labels"] == {
         "alertname": "KafkaGroupStuck", "cluster_name": "prod", "key": ALERT.key, "kind": "group-stuck",
         "severity": "red",
@@ -161,7 +163,8 @@ def test_alert_delivery_fails_if_the_alert_command_exits_with_an_error_or_times_
 
 
 async def test_recovered_webhook_receives_each_missed_notification_once_and_in_order(hook: Webhook) -> None:
-    scenario, receiver = Scenario(), web(hook.url)
+    scenario = Scenario()
+    receiver = web(hook.url)
     scenario.set_problems("a")
     await scenario.deliver(receiver)
     await scenario.deliver(receiver)
@@ -209,7 +212,8 @@ async def test_firing_and_resolved_alerts_are_periodically_resent_to_alertmanage
 async def test_resolved_alert_is_resent_to_alertmanager_for_five_minutes(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    scenario, receiver = Scenario(), web(f"http://{hook.place}/api/v2/alerts")
+    scenario = Scenario()
+    receiver = web(f"http://{hook.place}/api/v2/alerts")
     scenario.set_problems("a")
     scenario.set_problems()
     posts = []
@@ -239,7 +243,8 @@ class PagesOnly(Receiver):
 
 
 async def test_undelivered_alert_resolution_is_dropped_if_the_alert_fires_again() -> None:
-    scenario, receiver = Scenario(), PagesOnly()
+    scenario = Scenario()
+    receiver = PagesOnly()
     for keys in (["a"], [], ["a"]):
         scenario.set_problems(*keys)
         with suppress(AlertRejectedError):
@@ -250,7 +255,8 @@ async def test_undelivered_alert_resolution_is_dropped_if_the_alert_fires_again(
 
 
 async def test_new_alerts_are_delivered_even_if_the_receiver_rejects_every_resolved_notification() -> None:
-    scenario, receiver = Scenario(), PagesOnly()
+    scenario = Scenario()
+    receiver = PagesOnly()
     for keys in ("abcdefgh", "", "hz"):
         scenario.set_problems(*keys)
         with suppress(AlertRejectedError):
@@ -263,7 +269,8 @@ class RejectingReceiver(Receiver):
         super().__init__("picky", "picky")
         self._error = error
         self.taken: list[str] = []
-        self.has_begun, self.may_end = threading.Event(), threading.Event()
+        self.has_begun = threading.Event()
+        self.may_end = threading.Event()
 
     def send(self, alerts: Sequence[Alert]) -> None:
         self.has_begun.set()
@@ -274,7 +281,8 @@ class RejectingReceiver(Receiver):
 
 
 async def test_next_alert_is_still_delivered_after_the_receiver_rejects_an_alert() -> None:
-    scenario, receiver = Scenario(), RejectingReceiver()
+    scenario = Scenario()
+    receiver = RejectingReceiver()
     receiver.may_end.set()
     scenario.set_problems("bad", "good")
     with pytest.raises(AlertRejectedError):
@@ -286,7 +294,8 @@ async def test_next_alert_is_still_delivered_after_the_receiver_rejects_an_alert
 async def test_alert_is_delivered_even_if_many_alerts_before_it_are_rejected(
     error: type[AlertDeliveryError],
 ) -> None:
-    scenario, receiver = Scenario(), RejectingReceiver(error)
+    scenario = Scenario()
+    receiver = RejectingReceiver(error)
     receiver.may_end.set()
     scenario.set_problems(*(f"bad-{number}" for number in range(sender.MAX_REJECTIONS_PER_ROUND + 1)), "good")
     alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
@@ -300,7 +309,8 @@ async def test_alert_delivered_during_shutdown_is_not_sent_a_second_time(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(sender, "SHUTDOWN_WAIT_S", PROCESS_PATIENCE_S)
-    scenario, receiver = Scenario(), RejectingReceiver()
+    scenario = Scenario()
+    receiver = RejectingReceiver()
     scenario.set_problems("a")
     sending = asyncio.create_task(scenario.deliver(receiver))
     await asyncio.to_thread(receiver.has_begun.wait, PROCESS_PATIENCE_S)
@@ -325,7 +335,8 @@ class RateLimitedReceiver(Receiver):
     def __init__(self, interval_s=0.0):
         super().__init__("limited", "limited")
         self.taken = []
-        self._interval_s, self._free_at = interval_s, 0.0
+        self._interval_s = interval_s
+        self._free_at = 0.0
 
     def send(self, alerts):
         (alert,) = alerts
@@ -348,15 +359,18 @@ def fire(scenario, **severities):
 
 @pytest.mark.parametrize(("header", "wait_s"), [({"Retry-After": "7"}, 7), ({}, 0)])
 def test_webhook_reports_the_wait_of_a_rate_limit(hook, header, wait_s):
-    hook.status, hook.headers = 429, header
+    hook.status = 429
+    hook.headers = header
     with pytest.raises(AlertDeliveryError) as raised:
         web(hook.url).send([ALERT])
     assert raised.value.retry_after_s == wait_s
 
 
 async def test_rate_limited_webhook_gets_alerts_at_its_rate_and_a_new_critical_alert_next(monkeypatch):
-    waits, sleep = [], asyncio.sleep
-    scenario, receiver = Scenario(), RateLimitedReceiver(interval_s=60)
+    waits = []
+    sleep = asyncio.sleep
+    scenario = Scenario()
+    receiver = RateLimitedReceiver(interval_s=60)
     warnings = dict.fromkeys("abcdefgh", Severity.AMBER)
     fire(scenario, **warnings)
     alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
@@ -381,7 +395,8 @@ async def test_rate_limited_webhook_gets_alerts_at_its_rate_and_a_new_critical_a
 
 
 async def test_warning_that_became_critical_is_not_sent_after_the_critical_alert():
-    scenario, receiver = Scenario(), RateLimitedReceiver()
+    scenario = Scenario()
+    receiver = RateLimitedReceiver()
     alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
     fire(scenario, other=Severity.AMBER, a=Severity.AMBER)
     fire(scenario, other=Severity.AMBER, a=Severity.RED)
@@ -398,7 +413,8 @@ async def test_warning_that_became_critical_is_not_sent_after_the_critical_alert
 
 
 async def test_critical_alerts_that_are_always_rejected_do_not_hold_back_a_warning():
-    scenario, receiver = Scenario(), RateLimitedReceiver()
+    scenario = Scenario()
+    receiver = RateLimitedReceiver()
     fire(scenario, **{f"bad{number}": Severity.RED for number in range(5)}, good=Severity.AMBER)
     with pytest.raises(AlertRejectedError):
         await scenario.deliver(receiver)
@@ -407,7 +423,8 @@ async def test_critical_alerts_that_are_always_rejected_do_not_hold_back_a_warni
 
 @pytest.mark.parametrize(("severity", "rounds"), [(Severity.RED, 2), (Severity.AMBER, 3)])
 async def test_rejected_alert_does_not_use_up_a_rate_limit_for_ever(severity, rounds):
-    scenario, receiver = Scenario(), RateLimitedReceiver(interval_s=60)
+    scenario = Scenario()
+    receiver = RateLimitedReceiver(interval_s=60)
     fire(scenario, bad=Severity.RED, good=severity)
     alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
     for _ in range(rounds):
@@ -418,7 +435,8 @@ async def test_rejected_alert_does_not_use_up_a_rate_limit_for_ever(severity, ro
 
 
 async def test_rejected_warnings_do_not_hold_back_a_critical_alert_after_a_rate_limit():
-    scenario, receiver = Scenario(), RateLimitedReceiver()
+    scenario = Scenario()
+    receiver = RateLimitedReceiver()
     fire(scenario, **{f"bad{number}": Severity.AMBER for number in range(5)}, good=Severity.RED)
     alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
     for is_limited in (True, True, False, False):

@@ -18,23 +18,29 @@ GONE = Sighting(
 )
 RED = replace(GONE, severity=Severity.RED)
 EXPLAINED = replace(GONE, is_explained=True)
-HEALTHY, UNKNOWN, RESTART = "well", "unknown", "restart"
+HEALTHY = "well"
+UNKNOWN = "unknown"
+RESTART = "restart"
 
 
 def alert_changes(*course: tuple[Sighting | str, int]) -> list[tuple[int, str]]:
     """Run through (state, seconds) pairs and return the time and description of each alert."""
-    tracker, now, news = AlertTracker("prod"), BEGIN, list[tuple[int, str]]()
+    tracker = AlertTracker("prod")
+    now = BEGIN
+    news = list[tuple[int, str]]()
     kept = json.dumps(tracker.document())
     for state, seconds in course:
         if state == RESTART:
-            tracker, now = AlertTracker.from_document("prod", json.loads(kept)), now + seconds
+            tracker = AlertTracker.from_document("prod", json.loads(kept))
+            now = now + seconds
             continue
         for _ in range(seconds):
             seen = [state] if isinstance(state, Sighting) else []
             alerts = tracker.update(seen, (lambda *_: False) if state == UNKNOWN else (lambda *_: True), now)
             news += [(now - BEGIN, f"{one.severity}{' over' if one.ends_at else ''}") for one in alerts]
             if tracker.is_changed:
-                kept, tracker.is_changed = json.dumps(tracker.document()), False
+                kept = json.dumps(tracker.document())
+                tracker.is_changed = False
             now += 1
     return news
 
@@ -133,7 +139,8 @@ def test_alerts_fire_and_resolve_on_time_even_if_ktui_watch_is_restarted(seed: i
     for state, seconds in course:
         first = chance.randrange(5, seconds - 10)
         broken += [(state, first), (RESTART, 2), (UNKNOWN, 2), (state, seconds - first - 4)]
-    plain, restarted = alert_changes(*course), alert_changes(*broken)
+    plain = alert_changes(*course)
+    restarted = alert_changes(*broken)
     assert [words for _, words in restarted] == [words for _, words in plain]
     assert [at for at, _ in restarted] == pytest.approx([at for at, _ in plain], abs=7)
 

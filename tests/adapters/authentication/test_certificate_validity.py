@@ -22,7 +22,8 @@ from ktui.adapters.live.diagnostics import ClientCertificateCheck
 
 CERTIFICATES = sorted((Path(__file__).parents[2] / "support" / "certificates").glob("*.pem"))
 CLIENT = CERTIFICATES[0].with_name("client.pem")
-BEGIN, END = "-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"
+BEGIN = "-----BEGIN CERTIFICATE-----"
+END = "-----END CERTIFICATE-----"
 DAY = 86_400.0
 NOW = 1_790_000_000.0
 

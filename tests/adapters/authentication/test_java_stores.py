@@ -79,7 +79,8 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> ssl.SSLContext:
 
 def authenticated_name(client: ssl.SSLContext, server: ssl.SSLContext) -> str:
     """Run a handshake in memory, and return the common name that the server saw."""
-    to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
+    to_server = ssl.MemoryBIO()
+    to_client = ssl.MemoryBIO()
     client_end = client.wrap_bio(to_client, to_server, server_hostname="localhost")
     server_end = server.wrap_bio(to_server, to_client, server_side=True)
     for end in (client_end, server_end) * 3:
@@ -106,7 +107,8 @@ def test_only_the_leaf_certificate_is_trusted_if_a_keystore_is_used_as_a_trustst
 
 
 def test_ca_certificate_bundled_with_a_key_in_a_pkcs12_file_is_not_trusted(tmp_path: Path) -> None:
-    file, client = tmp_path / "key.p12", CERTIFICATES / "client.pem"
+    file = tmp_path / "key.p12"
+    client = CERTIFICATES / "client.pem"
     command = ["openssl", "pkcs12", "-export", "-passout", f"pass:{PASSWORD}", "-out", str(file)]
     subprocess.run([*command, "-in", str(client), "-certfile", str(STORES / "ca.pem")], check=True)
     trusted = settings(truststore(file)).trusted or ""
@@ -116,7 +118,8 @@ def test_ca_certificate_bundled_with_a_key_in_a_pkcs12_file_is_not_trusted(tmp_p
 @pytest.mark.parametrize("name", ["several.jks", "several.p12"])
 def test_ssl_keystore_alias_overrides_the_automatic_choice_among_several_keys(name: str) -> None:
     stores = (keystore(STORES / name), truststore(STORES / "trust.jks"))
-    chosen, named = settings(*stores), settings(*stores, "ssl.keystore.alias=b-foreign")
+    chosen = settings(*stores)
+    named = settings(*stores, "ssl.keystore.alias=b-foreign")
     assert re.fullmatch(
         r"key 'ec' of .*'b-foreign'.*; set ssl.keystore.alias to use another", chosen.key_choice
     )
@@ -447,9 +450,11 @@ def test_randomly_corrupted_keystores_raise_only_config_errors_and_use_bounded_m
     if name == "openssl":
         options = "-export -nomac -iter 2 -passout pass: -certpbe PBE-SHA1-3DES -keypbe AES-256-CBC -in"
         command = ["openssl", "pkcs12", *options.split(), str(CERTIFICATES / "client.pem")]
-        data, key_password = subprocess.run(command, check=True, capture_output=True).stdout, ""
+        data = subprocess.run(command, check=True, capture_output=True).stdout
+        key_password = ""
     else:
-        data, key_password = (STORES / name).read_bytes(), PASSWORD
+        data = (STORES / name).read_bytes()
+        key_password = PASSWORD
     store = truststore(file, "") if name.startswith("trust") else keystore(file, "")
     lines = (
         store,

@@ -81,7 +81,8 @@ def error_of(directory: Path, data: bytes, role: StorePurpose) -> str:
 def test_openssl_command_suggested_for_an_unsupported_truststore_converts_it_to_valid_pem(
     tmp_path: Path,
 ) -> None:
-    pem, directory = CA_FILE.encode(), tmp_path / "Application Support"
+    pem = CA_FILE.encode()
+    directory = tmp_path / "Application Support"
     directory.mkdir()
     for data in (
         openssl("x509", "-trustout", given=pem),

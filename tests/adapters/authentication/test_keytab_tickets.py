@@ -15,7 +15,11 @@ class Realm:
     """A KDC that issues tickets of 1,000 seconds, and a client with a keytab."""
 
     def __init__(self, keytab: Path) -> None:
-        self.now, self.attempts, self.key, self.is_up, self.keytab = 0.0, 0, "first", True, keytab
+        self.now = 0.0
+        self.attempts = 0
+        self.key = "first"
+        self.is_up = True
+        self.keytab = keytab
         keytab.write_text(self.key)
         self.tickets = KeytabTickets(str(keytab), self._kinit, lambda: self.now)
 

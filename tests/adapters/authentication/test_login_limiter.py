@@ -14,7 +14,8 @@ from ktui.adapters.common.errors import AuthenticationError, ConnectStep, Failur
 
 async def rejections(revoked_after: int, *bursts: Iterable[int]) -> int:
     """Log in to the brokers of each burst at once, and return how many logins were rejected."""
-    limiter, attempts = ClusterLoginLimiter(lambda: 0.0), 0
+    limiter = ClusterLoginLimiter(lambda: 0.0)
+    attempts = 0
 
     async def log_in() -> None:
         nonlocal attempts

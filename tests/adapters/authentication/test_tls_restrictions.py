@@ -22,7 +22,8 @@ from ktui.tui.connect.pasted import parse_connection_text
 from tests.support.zk_config_files import read_zk_text
 
 TLS = "security.protocol=SSL\nssl.ca.location=ca.pem\n"
-OLD, NEW = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
+OLD = ssl.TLSVersion.TLSv1_2
+NEW = ssl.TLSVersion.TLSv1_3
 SUITE = "ssl.cipher.suites=TLS_ECDHE_ECDSA_WITH_"
 
 
@@ -30,7 +31,8 @@ SUITE = "ssl.cipher.suites=TLS_ECDHE_ECDSA_WITH_"
 def certificates(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Write a CA, a broker's certificate, and revocation lists with and without that certificate."""
     monkeypatch.chdir(tmp_path)
-    key, issuer = ec.generate_private_key(ec.SECP256R1()), x509.Name.from_rfc4514_string("CN=ca")
+    key = ec.generate_private_key(ec.SECP256R1())
+    issuer = x509.Name.from_rfc4514_string("CN=ca")
     start, end = (datetime.now(UTC) + timedelta(days) for days in (-1, 1))
     Path("key.pem").write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
     for serial, name in enumerate(("ca", "broker"), 1):
@@ -49,7 +51,8 @@ def negotiated(client: ssl.SSLContext, newest: ssl.TLSVersion = OLD) -> str:
     server = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     server.load_cert_chain("broker.pem", "key.pem")
     server.maximum_version = newest
-    up, down = ssl.MemoryBIO(), ssl.MemoryBIO()
+    up = ssl.MemoryBIO()
+    down = ssl.MemoryBIO()
     ends = client.wrap_bio(down, up, server_hostname="broker"), server.wrap_bio(up, down, server_side=True)
     try:
         for end in ends * 3:

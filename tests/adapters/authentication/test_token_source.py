@@ -82,7 +82,8 @@ def issuer(monkeypatch):
 async def test_token_is_used_until_it_expires_while_the_issuer_is_unavailable(issuer):
     source = TokenSource(OAuthLogin("http://127.0.0.1:1", "id", Secret("s")))
     await source.token("h")
-    issuer.now, issuer.failure = issuer.now + 3000, TokenError("HTTP 503")
+    issuer.now = issuer.now + 3000
+    issuer.failure = TokenError("HTTP 503")
     assert [(await source.token("h")).reveal() for _ in range(3)] == ["t1"] * 3
     assert issuer.fetches == 2
     issuer.now += 600
@@ -96,7 +97,8 @@ async def test_token_is_used_until_it_expires_while_the_issuer_is_unavailable(is
 async def test_rejected_client_secret_is_reported_although_the_old_token_is_valid(issuer):
     source = TokenSource(OAuthLogin("http://127.0.0.1:1", "id", Secret("s")))
     await source.token("h")
-    issuer.now, issuer.failure = issuer.now + 3000, TokenRejectedError("HTTP 401")
+    issuer.now = issuer.now + 3000
+    issuer.failure = TokenRejectedError("HTTP 401")
     for _ in range(2):
         with pytest.raises(TokenRejectedError):
             await source.token("h")

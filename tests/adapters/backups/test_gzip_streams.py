@@ -37,7 +37,8 @@ def content_or_none(open_stream: Callable[[BinaryIO], io.BufferedIOBase], data: 
 def test_pieces_form_one_gzip_member_whose_end_can_be_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(gzip_writer, "_PIECE_BYTES", 50)
     for seed in range(50):
-        parts, file = random_parts(random.Random(seed)), io.BytesIO()
+        parts = random_parts(random.Random(seed))
+        file = io.BytesIO()
         with closing(GzipWriter(file.write)) as writer:
             for part in parts:
                 writer.write(part)

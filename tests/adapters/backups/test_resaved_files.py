@@ -28,7 +28,8 @@ TEXT = gzip.decompress(FORMAT_1.read_bytes())
 
 
 def tar(data: bytes) -> bytes:
-    buffer, member = io.BytesIO(), tarfile.TarInfo("repaired.jsonl")
+    buffer = io.BytesIO()
+    member = tarfile.TarInfo("repaired.jsonl")
     member.size = len(data)
     with tarfile.open(fileobj=buffer, mode="w:gz") as archive:
         archive.addfile(member, io.BytesIO(data))
@@ -48,7 +49,8 @@ async def test_backup_stays_readable_after_an_editor_adds_a_bom_or_changes_line_
     tmp_path: Path, text: bytes
 ) -> None:
     (tmp_path / "file").write_bytes(text)
-    resaved, original = await verify_backup(tmp_path / "file"), await verify_backup(FORMAT_1)
+    resaved = await verify_backup(tmp_path / "file")
+    original = await verify_backup(FORMAT_1)
     assert (resaved.sha256, list(resaved.read_records())) == (original.sha256, list(original.read_records()))
 
 

@@ -26,7 +26,8 @@ class FakeRegistry(SubjectRegistry):
         return SubjectConfig(None, {})
 
     def reset_for(self, admin: FakeAdmin) -> None:
-        self._admin, self._texts = admin, ['"string"']
+        self._admin = admin
+        self._texts = ['"string"']
         self._is_deleted = False
         self._rules: dict[str | None, str | None] = {None: "BACKWARD"}
 

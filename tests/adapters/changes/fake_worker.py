@@ -23,7 +23,8 @@ class FakeWorker(ConnectWorker):
 
     def reset_for(self, admin: FakeAdmin, state: str | None) -> None:
         """Set the connector's state. None means that the connector does not exist."""
-        self._admin, self._state = admin, state
+        self._admin = admin
+        self._state = state
         self._values = {"connector.class": "S3Sink", "topics": "orders"}
         self._offsets = {each.partition_text: each for each in parse_offsets(["orders:0=42"])}
 

@@ -186,7 +186,8 @@ class InMemoryCluster:
 
     def _found(self, part: Any) -> Mapping[str, int]:
         """Look up an offset. Each record's timestamp equals its offset."""
-        index, timestamp = part.partition_index, int(part.timestamp)
+        index = part.partition_index
+        timestamp = int(part.timestamp)
         assert timestamp != -3 or not self.admin.is_before("3.0")
         if self.written_ms is not None and (timestamp == -3 or self.end <= timestamp <= self.written_ms):
             return {"offset": self.end - 1, "timestamp": self.written_ms}

@@ -98,7 +98,8 @@ class InMemoryDeadLetters:
         return next(still_open, self._end_of(place))
 
     def _append(self, place: Place, data: bytes, producer: int = -1, state: str = "committed") -> int:
-        offset, (count,) = self._end_of(place), struct.unpack_from(">i", data, 57)
+        offset = self._end_of(place)
+        (count,) = struct.unpack_from(">i", data, 57)
         self.logs.setdefault(place, []).append(
             Stored(offset, offset.to_bytes(8) + data[8:], count, producer, state)
         )

@@ -148,7 +148,8 @@ class InMemoryGroups:
         return {"groups": [{"group_id": name, "topics": topics(name)} for name in names]}
 
     def _alter_share_offsets(self, request: Any) -> Mapping[str, Any]:
-        code, responses = self._code(ApiKey.ALTER_SHARE_GROUP_OFFSETS), []
+        code = self._code(ApiKey.ALTER_SHARE_GROUP_OFFSETS)
+        responses = []
         for topic in request.topics:
             for part in topic.partitions if not code and self.takes_effect else ():
                 key = str(topic.topic_name), part.partition_index
@@ -223,7 +224,8 @@ class InMemoryGroups:
         return {"resources": [_resource(rule) for rule in self.rules]}
 
     def _create_acls(self, request: Any) -> Mapping[str, Any]:
-        code, results = self._code(ApiKey.CREATE_ACLS), []
+        code = self._code(ApiKey.CREATE_ACLS)
+        results = []
         for one in request.creations:
             rule = AclEntry(
                 one.principal, _KINDS[one.resource_type], one.resource_name,

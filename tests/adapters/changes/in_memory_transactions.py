@@ -129,7 +129,8 @@ class InMemoryTransactions:
         return {"transaction_states": [self._describe(name) for name in request.transactional_ids]}
 
     def _describe(self, name: str) -> Mapping[str, Any]:
-        state, code = self.states.get(name), self._code(ApiKey.DESCRIBE_TRANSACTIONS)
+        state = self.states.get(name)
+        code = self._code(ApiKey.DESCRIBE_TRANSACTIONS)
         if code or state is None:
             code = code or ErrorCode.TRANSACTIONAL_ID_NOT_FOUND
             return {"error_code": code, "transaction_start_time": datetime.fromtimestamp(0, UTC)}
@@ -162,10 +163,12 @@ class InMemoryTransactions:
             return {"error_code": self._code(ApiKey.INIT_PRODUCER_ID)}
         state = self.states[request.transactional_id]
         if state.state == "Ongoing":
-            state.state, state.epoch = "PrepareAbort", state.epoch + 1
+            state.epoch = state.epoch + 1
+            state.state = "PrepareAbort"
         if not self.delivers_markers:
             return {"error_code": ErrorCode.CONCURRENT_TRANSACTIONS}
         for topic, index in state.partitions:
             del self.open[topic, index, state.producer_id]
-        state.state, state.partitions = "Empty", ()
+        state.state = "Empty"
+        state.partitions = ()
         return {"producer_id": state.producer_id, "producer_epoch": state.epoch}

@@ -55,7 +55,8 @@ class InMemoryUsers:
     def _alter(self, request: Any) -> Mapping[str, Any]:
         (one,) = (*request.deletions, *request.upsertions)
         code, words = self.errors.get(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, (0, None))
-        name, mechanism = str(one.name), NAMES[one.mechanism]
+        name = str(one.name)
+        mechanism = NAMES[one.mechanism]
         known = self.users.setdefault(name, {})
         if mechanism == self.refused:
             code = ErrorCode.UNACCEPTABLE_CREDENTIAL

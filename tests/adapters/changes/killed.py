@@ -75,7 +75,8 @@ STEPS: dict[str, Callable[[FakeAdmin], None]] = {
 
 
 async def change(name: str, directory: Path, before_apply: Callable[[FakeAdmin], None]) -> None:
-    admin, example = FakeAdmin(), EXAMPLES[name]
+    admin = FakeAdmin()
+    example = EXAMPLES[name]
     example.prepare(admin)
     paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
     operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))

@@ -43,7 +43,8 @@ async def test_plan_refuses_a_directory_that_cannot_hold_the_backup(
 
 @pytest.mark.parametrize("has_backup", [True, False])
 def test_outcome_reports_the_backup_in_its_private_directory(tmp_path, monkeypatch, has_backup) -> None:
-    directory, reports = tmp_path / "a" / "b", []
+    directory = tmp_path / "a" / "b"
+    reports = []
 
     async def delete() -> ChangeOutcome:
         async with Scenario({}).cluster.connected() as cluster:
@@ -91,7 +92,8 @@ def test_topic_is_kept_if_any_leader_has_unreplicated_records(tmp_path, monkeypa
     monkeypatch.chdir(tmp_path)
     scenario = Scenario({})
     log = scenario.cluster.topics["orders"][1]
-    log.leader, log.unreplicated = leader, [b"1"]
+    log.leader = leader
+    log.unreplicated = [b"1"]
     _, message = run_virtual(scenario.run(DeleteTopic("orders", backup_directory=tmp_path)), monkeypatch)
     assert "Partition 1 has records above" in message
 
@@ -168,7 +170,8 @@ def test_topic_is_kept_if_every_address_leads_to_one_stale_broker(tmp_path, monk
             (log,) = cluster.create("orders", 1)
             cluster.cut_off(1)
             log.append([(b"key", b"only the new leader has this")])
-            cluster.routes, cluster.probe_fault = {2: 1, 3: 1}, probe_fault
+            cluster.routes = {2: 1, 3: 1}
+            cluster.probe_fault = probe_fault
             assert reason in await cluster.delete(tmp_path, "orders")
             assert "orders" in cluster.topics
 
@@ -225,7 +228,8 @@ def test_reused_address_of_a_dead_replica_allows_the_deletion(tmp_path, monkeypa
             cluster.create("orders", 1)
             await cluster.client.describe_on_all_brokers("orders")
             cluster.fence(3)
-            cluster.ports, cluster.routes = {2: 3}, {3: 2}
+            cluster.ports = {2: 3}
+            cluster.routes = {3: 2}
             assert await cluster.delete(tmp_path, "orders") == ""
             assert "orders" not in cluster.topics
 

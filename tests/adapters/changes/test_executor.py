@@ -525,10 +525,8 @@ async def test_interrupted_work_on_a_topic_is_forgotten_once_the_topic_is_gone(
     admin, paths, is_deleted
 ) -> None:
     admin.put("orders", ((1,),))
-    admin.takes_effect, executor = (
-        is_deleted,
-        ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0, 0)),
-    )
+    executor = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0, 0))
+    admin.takes_effect = is_deleted
     attempt = LastAttempt(executor.state_directory, "produce", "cluster-a", "topic", "orders")
     attempt.save("Interrupted.")
     await executor.apply(await executor.plan(DeleteTopic("orders")), typed="orders")
@@ -560,7 +558,8 @@ async def test_only_a_cheap_recheck_shares_the_round_trip_of_the_guards(
 
     with_groups(admin)
     plan = await operator_of().plan(change)
-    admin.identity, admin.topic = identify_another_cluster, AsyncMock(wraps=admin.topic)
+    admin.topic = AsyncMock(wraps=admin.topic)
+    admin.identity = identify_another_cluster
     with pytest.raises(GuardError):
         await operator_of().apply(plan, typed="orders")
     assert admin.topic.call_count == reads

@@ -46,7 +46,8 @@ async def test_topic_creation_outcome_is_unknown_if_the_topic_is_absent_after_a_
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
-    admin.error, admin.takes_effect = ConnectionLostError("gone"), False
+    admin.error = ConnectionLostError("gone")
+    admin.takes_effect = False
     with pytest.raises(UnknownOutcomeError, match="is unknown"):
         await operator.apply(plan)
     assert phases(paths)[-1] == ("result", "unknown")
@@ -57,7 +58,8 @@ async def test_topic_creation_outcome_is_unknown_if_the_partition_count_differs_
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
-    admin.error, admin.takes_effect = ConnectionLostError("gone"), False
+    admin.error = ConnectionLostError("gone")
+    admin.takes_effect = False
     admin.on_change = lambda: admin.put("orders", ((1,),))
     with pytest.raises(UnknownOutcomeError, match="without the requested partitions"):
         await operator.apply(plan)
@@ -69,7 +71,8 @@ async def test_topic_deletion_succeeds_after_a_lost_connection_only_if_the_topic
     admin.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.error, admin.takes_effect = ConnectionLostError("gone"), False
+    admin.error = ConnectionLostError("gone")
+    admin.takes_effect = False
     with pytest.raises(UnknownOutcomeError, match="still report it"):
         await operator.apply(plan, typed="orders")
     admin.takes_effect = True
@@ -93,10 +96,8 @@ async def test_change_is_audited_as_not_sent_if_the_connection_is_refused(
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    admin.error, admin.takes_effect = (
-        ConnectError("one:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED),
-        False,
-    )
+    admin.error = ConnectError("one:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
+    admin.takes_effect = False
     with pytest.raises(ConnectError):
         await operator.apply(plan)
     assert phases(paths)[-1] == ("result", "not sent")
@@ -122,10 +123,8 @@ async def test_saved_topic_definition_is_discarded_if_the_delete_request_was_nev
     admin.put("orders", ((1,),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.error, admin.takes_effect = (
-        ConnectError("one:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED),
-        False,
-    )
+    admin.error = ConnectError("one:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
+    admin.takes_effect = False
     with pytest.raises(ConnectError):
         await operator.apply(plan, typed="orders")
     assert list(paths.definitions.iterdir()) == []

@@ -67,7 +67,8 @@ async def test_finalize_upgrade_is_refused_if_a_broker_disappears_after_planning
 async def test_finalize_upgrade_is_refused_while_a_migration_from_zookeeper_is_in_progress(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
-    cluster.is_migrating, cluster.finalized = True, {"metadata.version": 21}
+    cluster.is_migrating = True
+    cluster.finalized = {"metadata.version": 21}
     plan = await executor.plan(FinalizeUpgrade("3.9"))
     assert "migration from ZooKeeper is not finalized" in plan.refusals[0].sentence
     assert "cannot be undone" in plan.undo

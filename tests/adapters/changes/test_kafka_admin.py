@@ -137,7 +137,8 @@ async def test_topic_creation_and_deletion_are_sent_to_any_broker_in_kraft_mode(
 async def test_topic_creation_is_resent_to_the_controller_after_a_not_controller_error(
     context: FakeResponses,
 ) -> None:
-    context.controllers, context.codes = [2], [41, 0]
+    context.controllers = [2]
+    context.codes = [41, 0]
     result = await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
     assert result.code == 0
     assert [where for where, _ in context.sent] == [("any", Lane.ADMIN), (2, Lane.ADMIN)]
@@ -147,7 +148,8 @@ async def test_topic_creation_is_resent_to_the_controller_after_a_not_controller
 async def test_validate_only_request_detects_whether_a_topic_is_marked_for_deletion(
     context: FakeResponses, code: int, is_marked: bool | None
 ) -> None:
-    context.mode, context.codes = Mode.ZOOKEEPER, [code]
+    context.mode = Mode.ZOOKEEPER
+    context.codes = [code]
     assert await BrokerAdmin(context.pool).is_marked_for_deletion("a") is is_marked
     assert [is_dry for _, is_dry in context.sent] == [True]
 
@@ -170,7 +172,8 @@ async def test_check_for_a_pending_deletion_falls_back_to_a_broker_if_zookeeper_
     async def pending() -> None:
         return None
 
-    context.mode, context.codes = Mode.ZOOKEEPER, [36]
+    context.mode = Mode.ZOOKEEPER
+    context.codes = [36]
     assert await BrokerAdmin(context.pool, pending_deletions=pending).is_marked_for_deletion("a") is True
     assert len(context.sent) == 1
 

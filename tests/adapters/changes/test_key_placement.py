@@ -54,10 +54,8 @@ class Users:
         )
 
     async def write(self, *records: NewRecord, **options) -> Produce:
-        change, executor = (
-            Produce("users", Given(*records), note=self.notes.append, **options),
-            self.executor(),
-        )
+        change = Produce("users", Given(*records), note=self.notes.append, **options)
+        executor = self.executor()
         plan = await executor.plan(change)
         self.notes += plan.warnings
         await executor.apply(plan)
@@ -159,7 +157,8 @@ async def test_nothing_is_sampled_without_a_key_to_place_or_with_a_named_partiti
 async def test_record_that_may_miss_the_value_that_it_replaces_is_a_harm(users, place, policy, value) -> None:
     users.fill(place, policy)
     key = next(key for key in KEYS if place(key) % 6 != java(key) % 6)
-    change, executor = Produce("users", Given(NewRecord(value, key))), users.executor()
+    change = Produce("users", Given(NewRecord(value, key)))
+    executor = users.executor()
     with pytest.raises(GuardError, match="--confirm users"):
         await executor.apply(await executor.plan(change))
     (harm,) = change.tally.harms

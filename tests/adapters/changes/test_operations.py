@@ -78,7 +78,8 @@ class Stage:
 
 @pytest.fixture
 def stage(tmp_path: Path) -> Stage:
-    admin, paths = FakeAdmin(), ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    admin = FakeAdmin()
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     return Stage(
         admin, ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.05, 0.005)), paths
     )
@@ -441,7 +442,8 @@ async def test_server_gives_up_before_the_client_does(stage: Stage, name: str) -
 @pytest.mark.parametrize("name", ["add-partitions", "alter-config", "alter-configs"])
 async def test_progress_claims_acceptance_only_after_a_response(stage, name, is_lost) -> None:
     EXAMPLES[name].prepare(stage.admin)
-    plan, reports = await stage.operator.plan(EXAMPLES[name].change), []
+    plan = await stage.operator.plan(EXAMPLES[name].change)
+    reports = []
     stage.admin.link.breaks = {REQUESTS[name]} if is_lost else set()
     await stage.operator.apply(plan, typed=plan.confirmation.expected, report=reports.append)
     assert reports[-1].stage is (ChangeStage.LOST if is_lost else ChangeStage.WAITING)

@@ -113,9 +113,11 @@ async def test_hidden_value_does_not_outdate_a_plan(tmp_path: Path) -> None:
 async def test_writes_refuse_a_deletion_only_until_a_plan_shows_them(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, release: str, age_s: int, refusals: int
 ) -> None:
-    stage, now = Stage(tmp_path), int(time.time())
+    stage = Stage(tmp_path)
+    now = int(time.time())
     monkeypatch.setattr(time, "time", lambda: now)
-    stage.admin.mode, stage.admin.release = Mode.ZOOKEEPER, release
+    stage.admin.mode = Mode.ZOOKEEPER
+    stage.admin.release = release
     with_orders(stage.admin)
     cluster = InMemoryCluster(stage.admin, written_ms=(now - age_s) * 1000)
     for guard in [*[GuardName.OUTDATED] * refusals, None]:
@@ -144,7 +146,8 @@ async def test_writes_that_refused_a_deletion_are_forgotten(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, age_s: int, is_shown: bool
 ) -> None:
     stage = Stage(tmp_path)
-    cluster, plan = InMemoryCluster(stage.admin), await stage.plan(DeleteTopic("orders"))
+    cluster = InMemoryCluster(stage.admin)
+    plan = await stage.plan(DeleteTopic("orders"))
     cluster.end += 1
     await refusal(stage, plan)
     later = time.time() + age_s
@@ -361,7 +364,8 @@ async def test_reset_to_earliest_follows_the_log_start(tmp_path: Path) -> None:
 
 
 async def test_bulk_refusal_names_the_topic_that_is_internal(tmp_path: Path) -> None:
-    stage, names = Stage(tmp_path), ("orders", "others")
+    stage = Stage(tmp_path)
+    names = ("orders", "others")
     InMemoryCluster(stage.admin)
     stage.admin.topics["others"] = replace(stage.admin.topics["others"], is_internal=True)
     configs = build_config_change([*map(ConfigOwner.topic, names)], {"retention.ms": "5"})

@@ -83,7 +83,9 @@ class Review:
     def __init__(self, name: str, release: str, directory: Path, patch: pytest.MonkeyPatch) -> None:
         is_zookeeper = release < "4" and Mode.ZOOKEEPER in EXAMPLES[name].modes
         self.admin = FakeAdmin(Mode.ZOOKEEPER if is_zookeeper else Mode.KRAFT, release)
-        self.name, self.patch, self.change = name, patch, EXAMPLES[name].change
+        self.name = name
+        self.patch = patch
+        self.change = EXAMPLES[name].change
         self.paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
         self.executor = ChangeExecutor(
             self.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(1, 0.5)
@@ -328,7 +330,8 @@ async def test_first_refusal_of_a_safeguard_is_raised(admin) -> None:
 
 
 async def test_each_fact_is_read_once_and_only_namesakes_get_a_task(admin) -> None:
-    reads, caller = [], asyncio.current_task()
+    reads = []
+    caller = asyncio.current_task()
 
     async def read(name, _) -> None:
         reads.append((name, asyncio.current_task() is caller))

@@ -45,7 +45,8 @@ def cluster(admin) -> InMemoryCluster:
 
 def throttle(admin, method: str, waits: dict[str, list[float]]) -> list[str]:
     """Throttle each topic's first requests by these times, and return the list of all requests' topics."""
-    real, requests = getattr(admin, method), []
+    real = getattr(admin, method)
+    requests = []
 
     async def send(spec, **options):
         requests.append(spec.name)
@@ -66,7 +67,8 @@ async def apply(executor, change, on_wait=lambda progress: None, *, is_prompted=
 
 
 async def test_throttled_creation_shows_the_wait_and_is_resent(admin, operator_of, paths) -> None:
-    requests, shown = throttle(admin, "create", {"new": [13]}), []
+    requests = throttle(admin, "create", {"new": [13]})
+    shown = []
     assert (await apply(operator_of(), CreateTopic("new", 24), shown.append)).is_done
     assert (requests, ["13s" in one.sentence for one in shown]) == (["new", "new"], [True])
     assert phases(paths) == [("intent", None), ("result", "done")]
@@ -203,7 +205,8 @@ async def test_reduced_dry_run_adds_one_partition_with_its_assignment(admin, ope
 @pytest.mark.parametrize("suspect", [(1, 7), (7, 8), (2, 2), (2,)])
 async def test_reduced_dry_run_adds_the_most_doubtful_partition(admin, operator_of, suspect) -> None:
     InMemoryQuotas(admin, {(("user", None),): RATE})
-    executor, change = operator_of(), AddPartitions("orders", 5, ((1, 2), suspect, (2, 1)))
+    executor = operator_of()
+    change = AddPartitions("orders", 5, ((1, 2), suspect, (2, 1)))
     await validate_if_possible(executor, await executor.plan(change))
     (topic,) = dict(admin.link.sent)[ApiKey.CREATE_PARTITIONS].topics
     assert [tuple(one.broker_ids) for one in topic.assignments] == [suspect]
@@ -211,7 +214,8 @@ async def test_reduced_dry_run_adds_the_most_doubtful_partition(admin, operator_
 
 async def test_reduced_dry_run_creates_the_partition_on_an_unknown_broker(admin, operator_of) -> None:
     InMemoryQuotas(admin, {(("user", None),): RATE})
-    executor, change = operator_of(), CreateTopic("new", assignment=((1,), (7,)))
+    executor = operator_of()
+    change = CreateTopic("new", assignment=((1,), (7,)))
     await validate_if_possible(executor, await executor.plan(change))
     assert [one.assignment for one in admin.dry_runs] == [((7,),)]
 
@@ -235,14 +239,16 @@ async def test_reduced_dry_run_applies_the_limit_of_kraft(admin, operator_of, ch
 
 async def test_zookeeper_brokers_are_not_queried_for_quotas(admin, operator_of) -> None:
     InMemoryQuotas(admin, {(("user", None),): RATE})
-    admin.mode, executor = Mode.ZOOKEEPER, operator_of()
+    admin.mode = Mode.ZOOKEEPER
+    executor = operator_of()
     await validate_if_possible(executor, await executor.plan(CreateTopic("new", 60)))
     assert admin.dry_runs == [CreateTopic("new", 60)]
     assert ApiKey.DESCRIBE_CLIENT_QUOTAS not in dict(admin.link.sent)
 
 
 async def test_policy_gives_a_verdict_only_on_the_real_request(admin, operator_of) -> None:
-    quotas, executor = InMemoryQuotas(admin, {(("user", None),): RATE}), operator_of()
+    quotas = InMemoryQuotas(admin, {(("user", None),): RATE})
+    executor = operator_of()
     admin.answer, plan = ChangeResult(ErrorCode.POLICY_VIOLATION), await executor.plan(CreateTopic("new", 60))
     assert "policy" in (await validate_if_possible(executor, plan))[1]
     quotas.quotas.clear()
@@ -251,6 +257,7 @@ async def test_policy_gives_a_verdict_only_on_the_real_request(admin, operator_o
 
 
 async def test_deletion_on_a_compatible_server_is_not_checked_by_a_validation(admin, operator_of) -> None:
-    admin.mode, admin.is_marked_for_deletion = Mode.UNKNOWN, AsyncMock()
+    admin.mode = Mode.UNKNOWN
+    admin.is_marked_for_deletion = AsyncMock()
     assert (await apply(operator_of(), DeleteTopic("orders"))).is_done
     assert not admin.is_marked_for_deletion.called

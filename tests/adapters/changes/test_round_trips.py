@@ -26,7 +26,8 @@ ORDERS = ConfigOwner.topic("orders")
 
 async def round_trips(cluster, change, paths, **options) -> int:
     """Plan a harmless change, and return its longest chain of requests that each follow a response."""
-    respond, longest = cluster.respond, 0
+    respond = cluster.respond
+    longest = 0
 
     async def delayed(*request):
         nonlocal longest

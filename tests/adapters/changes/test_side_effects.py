@@ -147,7 +147,8 @@ async def test_cancellation_is_refused_if_the_controller_may_elect_a_stale_repli
     configs: dict[str, str],
     is_refused: bool,
 ) -> None:
-    cluster.admin.mode, cluster.topics["orders"] = mode, configs
+    cluster.admin.mode = mode
+    cluster.topics["orders"] = configs
     cluster.moving["orders", 0] = ((3,), (2,))
     earlier = await executor.plan(CANCEL)
     degrade(cluster.admin, next(iter(isr), -1), isr)
@@ -230,7 +231,8 @@ async def test_deletion_plan_mentions_a_reassignment_only_if_the_controller_wait
     cluster: InMemoryCluster, executor: ChangeExecutor, mode: Mode
 ) -> None:
     degrade(cluster.admin, 2, (2,))
-    cluster.admin.mode, cluster.moving["orders", 0] = mode, ((3,), (2,))
+    cluster.admin.mode = mode
+    cluster.moving["orders", 0] = ((3,), (2,))
     plan = await executor.plan(DeleteTopic("orders"))
     assert any("reassignment" in warning for warning in plan.warnings) == (mode is Mode.ZOOKEEPER)
 

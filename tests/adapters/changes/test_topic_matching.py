@@ -90,7 +90,8 @@ async def test_interruption_names_the_deleted_topics_and_the_command_that_finish
     cluster, executor, monkeypatch
 ) -> None:
     plan = await executor.plan(DELETION)
-    delete, reports = executor.admin.delete, []
+    delete = executor.admin.delete
+    reports = []
 
     async def delete_until_interrupted(change, **options):
         if change.name == "tmp.02":

@@ -47,7 +47,8 @@ class Cluster:
     """`orders` has two partitions that end at 10, and the empty group `billing` has offsets on both."""
 
     def __init__(self, admin: FakeAdmin, operator_of: Make) -> None:
-        self.admin, self._operator_of = admin, operator_of
+        self.admin = admin
+        self._operator_of = operator_of
         self.groups = with_groups(admin)
         self.logs: defaultdict[str, list[Record]] = defaultdict(list)
         self.read_error: AdapterError | None = None
@@ -185,7 +186,8 @@ async def test_deletion_plans_for_several_topics_download_the_topic_list_once(
     monkeypatch.setattr(
         type(cluster.admin.client), "topic_names", download := AsyncMock(return_value=["orders", "others"])
     )
-    executor, changes = operator_of(), (DeleteTopic("orders"), DeleteTopic("others"))
+    executor = operator_of()
+    changes = (DeleteTopic("orders"), DeleteTopic("others"))
     for attempt in (1, 2):
         await (
             ChangeBatch(changes).plan(executor)

@@ -92,7 +92,8 @@ async def test_voter_change_is_refused_if_the_voters_change_after_planning(
 async def test_voter_change_is_refused_if_it_removes_the_only_voter_or_adds_a_lagging_observer(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
-    cluster.voters, cluster.silent_ms = {101}, {104: DOWN_MS}
+    cluster.voters = {101}
+    cluster.silent_ms = {104: DOWN_MS}
 
     for change, reason in ((RemoveVoter(101), "only voter"), (AddVoter(104), "not caught up")):
         with pytest.raises(GuardError, match=reason):
@@ -113,7 +114,8 @@ async def test_plan_warns_about_removing_the_quorum_leader_or_the_only_bootstrap
 async def test_voter_removal_plan_warns_if_the_only_other_bootstrap_controller_is_down(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
-    cluster.voters, cluster.silent_ms = {101, 102, 103, 104}, {102: DOWN_MS}
+    cluster.voters = {101, 102, 103, 104}
+    cluster.silent_ms = {102: DOWN_MS}
     cluster.bootstrap_servers = "c101:9093,c102:9093"
 
     assert "names none of the remaining" in " ".join((await executor.plan(RemoveVoter(101))).warnings)
@@ -127,7 +129,8 @@ async def test_voter_removal_plan_warns_if_the_only_other_bootstrap_controller_i
 async def test_duplicate_voter_error_suggests_removing_the_voter_if_its_disk_was_replaced(
     cluster: InMemoryQuorum, executor: ChangeExecutor, voter_ms: int, observer_ms: int, *, is_replaced: bool
 ) -> None:
-    cluster.silent_ms, cluster.other_disks = {103: voter_ms}, {103: observer_ms}
+    cluster.silent_ms = {103: voter_ms}
+    cluster.other_disks = {103: observer_ms}
 
     with pytest.raises(RequestError) as caught:
         await executor.plan(AddVoter(103, topic_id_text(OTHER_DISK.bytes)))
@@ -212,7 +215,8 @@ def test_voter_listener_without_a_name_host_or_port_is_rejected(text: str) -> No
 async def test_voter_removal_plan_warns_that_a_running_controller_will_rejoin_if_auto_join_is_on(
     cluster: InMemoryQuorum, executor: ChangeExecutor, auto_join: str, silent_ms: int, *, rejoins: bool
 ) -> None:
-    cluster.auto_join, cluster.silent_ms = auto_join, {103: silent_ms}
+    cluster.auto_join = auto_join
+    cluster.silent_ms = {103: silent_ms}
 
     assert ("will rejoin" in " ".join((await executor.plan(RemoveVoter(103))).warnings)) is rejoins
 
@@ -220,7 +224,8 @@ async def test_voter_removal_plan_warns_that_a_running_controller_will_rejoin_if
 async def test_removing_a_healthy_voter_is_refused_while_another_voter_has_a_replaced_disk(
     cluster: InMemoryQuorum, executor: ChangeExecutor
 ) -> None:
-    cluster.silent_ms, cluster.other_disks = {103: DOWN_MS}, {103: 0}
+    cluster.silent_ms = {103: DOWN_MS}
+    cluster.other_disks = {103: 0}
 
     with pytest.raises(GuardError, match="First replace voter 103"):
         await executor.apply(await executor.plan(RemoveVoter(102)), typed="yes")
@@ -240,7 +245,8 @@ async def test_voter_removal_error_says_the_quorum_may_have_no_leader_if_describ
 
 def test_voter_that_has_just_died_does_not_count_as_live(cluster, executor, monkeypatch) -> None:
     async def plan_removal() -> list[GuardName]:
-        clock, describe = asyncio.get_running_loop().time, cluster._describe_quorum
+        clock = asyncio.get_running_loop().time
+        describe = cluster._describe_quorum
         died_at = clock() - 0.1
 
         def describe_after_death(request):

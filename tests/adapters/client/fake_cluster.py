@@ -162,7 +162,8 @@ class _Link(StubLink):
         }
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        cluster, api = self.cluster, ApiKey(api_key)
+        cluster = self.cluster
+        api = ApiKey(api_key)
         cluster.requests.append((api, self.broker, self.lane))
         if self.broker in cluster.failing:
             raise cluster.failing[self.broker]

@@ -115,7 +115,8 @@ async def test_offset_lookup_is_retried_if_the_leader_moved_but_not_if_the_leade
 ) -> None:
     client = KafkaClient(cluster, timeout_s=0.05)
     leaders = await leaders_of(client)
-    cluster.silent, cluster.leaders["orders"][2] = {2}, 1
+    cluster.silent = {2}
+    cluster.leaders["orders"][2] = 1
     found, errors = await client.search_offsets({"orders": [0, 1, 2, 9]}, OffsetSpec.LATEST, leaders)
     assert {index: end.offset for index, end in found["orders"].items()} == {0: 100, 2: 102}
     assert {key: type(error) for key, error in errors.items()} == {
@@ -151,7 +152,8 @@ async def test_unresponsive_broker_does_not_delay_client_retries_to_other_broker
 ) -> None:
     client = KafkaClient(cluster, timeout_s=10 * PATIENCE_S)
     leaders = await leaders_of(client)
-    cluster.silent, cluster.leaders["orders"][2] = {2}, 1
+    cluster.silent = {2}
+    cluster.leaders["orders"][2] = 1
     listing = asyncio.create_task(client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders))
     async with asyncio.timeout(PATIENCE_S):
         while cluster.receivers(ApiKey.LIST_OFFSETS).count(1) < 2:  # noqa: ASYNC110 - the fake has no event
@@ -175,7 +177,8 @@ async def test_client_retries_on_the_new_leader_even_if_a_timeout_used_up_the_re
 ) -> None:
     client = KafkaClient(cluster, timeout_s=0.02, retry=RetryPolicy(0.001))
     leaders = await leaders_of(client)
-    cluster.silent, cluster.leaders["orders"][1] = {2}, 3
+    cluster.silent = {2}
+    cluster.leaders["orders"][1] = 3
     assert await client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders) == ENDS
 
 
@@ -203,7 +206,8 @@ async def test_fetch_from_a_leaderless_partition_can_wait_until_a_leader_is_elec
         return metadata(broker, request)
 
     cluster.handlers[ApiKey.METADATA] = elect_later
-    send, retry = Script("ok"), RetryPolicy(PATIENCE_S, waits_for_leader=True)
+    send = Script("ok")
+    retry = RetryPolicy(PATIENCE_S, waits_for_leader=True)
     assert await client.on_leader(ApiKey.FETCH, ("orders", 0), send, retry=retry) == "ok"
     assert send.sent == [(3, Lane.FETCH)]
 
@@ -212,7 +216,8 @@ async def test_offset_lookup_fails_if_the_topic_was_deleted_and_recreated(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
     leaders = await leaders_of(client)
-    cluster.topic_id, cluster.leaders["orders"] = UUID(int=2), [2, 3, 1]
+    cluster.topic_id = UUID(int=2)
+    cluster.leaders["orders"] = [2, 3, 1]
     for _ in range(2):
         found = await client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders)
         assert all("deleted and created again" in str(error) for error in found.values())
@@ -244,7 +249,8 @@ async def test_client_reports_a_partition_omitted_from_the_response_as_an_error(
 async def test_client_retries_a_write_on_the_new_leader_only_if_the_request_was_never_sent(
     cluster: FakeCluster, client: KafkaClient, error: AdapterError, receivers: list[int]
 ) -> None:
-    leaders, send = await leaders_of(client), Script(error, "ok")
+    leaders = await leaders_of(client)
+    send = Script(error, "ok")
     cluster.leaders["orders"][1] = 3
     await asyncio.gather(
         client.on_leader(ApiKey.PRODUCE, ("orders", 1), send, leaders), return_exceptions=True
@@ -255,7 +261,8 @@ async def test_client_retries_a_write_on_the_new_leader_only_if_the_request_was_
 async def test_client_sends_controller_requests_to_any_broker_in_kraft_mode(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
-    cluster.controllers, send = [3], Script(ChangeResult())
+    send = Script(ChangeResult())
+    cluster.controllers = [3]
     await client.on_controller(send, PATIENCE_S)
     assert send.sent == [(1, Lane.ADMIN)]
 
@@ -267,7 +274,8 @@ async def test_client_sends_controller_requests_to_any_broker_in_kraft_mode(
 async def test_client_resends_to_the_controller_after_a_broker_returns_not_controller(
     cluster: FakeCluster, client: KafkaClient, rejection: object
 ) -> None:
-    cluster.controllers, send = [3], Script(rejection, "ok")
+    send = Script(rejection, "ok")
+    cluster.controllers = [3]
     assert await client.on_controller(send, PATIENCE_S) == "ok"
     assert send.sent == [(1, Lane.ADMIN), (3, Lane.ADMIN)]
 
@@ -285,7 +293,9 @@ async def test_client_does_not_resend_a_change_that_may_be_partly_applied(
 async def test_client_follows_a_moved_controller_in_zookeeper_mode(
     cluster: FakeCluster, client: KafkaClient, first: object
 ) -> None:
-    cluster.is_kraft, cluster.controllers, send = False, [2, -1, 3], Script(first, "ok")
+    send = Script(first, "ok")
+    cluster.is_kraft = False
+    cluster.controllers = [2, -1, 3]
     assert await client.on_controller(send, PATIENCE_S) == "ok"
     assert send.brokers == [2, 3]
 
@@ -318,7 +328,9 @@ async def test_client_returns_the_not_controller_error_once_its_retries_time_out
 async def test_admin_request_fails_without_being_sent_if_the_cluster_has_no_controller(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
-    cluster.is_kraft, cluster.controllers, send = False, [-1], Script("ok")
+    send = Script("ok")
+    cluster.is_kraft = False
+    cluster.controllers = [-1]
     with pytest.raises(NoResponseError, match="Nothing was sent"):
         await client.on_controller(send, 0.02)
     assert send.sent == []

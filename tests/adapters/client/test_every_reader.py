@@ -130,7 +130,8 @@ async def send_back_journal(wanted: Wanted) -> str | None:
 
 @reader
 async def group_why(wanted: Wanted) -> str | None:
-    log, inspector = wanted.log, PartitionInspector(wanted.cluster.pool, timeout_s=5)
+    log = wanted.log
+    inspector = PartitionInspector(wanted.cluster.pool, timeout_s=5)
     facts = PartitionFacts(
         TOPIC, 0, committed=log.log_start, start=0, end=log.high_watermark, stable=log.last_stable
     )
@@ -206,15 +207,18 @@ async def around(wanted: Wanted) -> str | None:
 
 
 async def placed(wanted: Wanted, spec: TailSpec) -> TailContext:
-    run, cluster = TailContext(spec, RecordQueue()), wanted.cluster
-    run.topic_id, run.cursors[0] = cluster.topic_ids[TOPIC], PartitionCursor(0, leader=wanted.log.leader)
+    run = TailContext(spec, RecordQueue())
+    cluster = wanted.cluster
+    run.topic_id = cluster.topic_ids[TOPIC]
+    run.cursors[0] = PartitionCursor(0, leader=wanted.log.leader)
     await look_up_starts(run, cluster.pool, create_topic_lookup(cluster.pool, cluster, TOPIC))
     return run
 
 
 @reader
 async def key_sampling(wanted: Wanted) -> str | None:
-    run, learner = await placed(wanted, TailSpec(TOPIC, Earliest())), PartitionerLearner(1)
+    run = await placed(wanted, TailSpec(TOPIC, Earliest()))
+    learner = PartitionerLearner(1)
     await KeySampler(run, wanted.cluster.pool, learner).sample()
     return FOUND if learner.samples else " ".join(run.view().notes) or None
 
@@ -336,7 +340,8 @@ def test_every_record_reader_switches_to_the_new_leader_if_the_old_leader_is_unr
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     wanted = cluster_with_record()
-    wanted.cluster.silent, wanted.cluster.on_next_fetch = {1}, wanted.cluster.move_leaders
+    wanted.cluster.on_next_fetch = wanted.cluster.move_leaders
+    wanted.cluster.silent = {1}
     assert outcome(name, wanted, monkeypatch) == FOUND
 
 

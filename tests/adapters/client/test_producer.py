@@ -214,7 +214,8 @@ def test_producer_counts_acknowledged_records_as_written_while_another_leader_is
 
 def test_producer_stops_accepting_records_while_a_leader_is_down(cluster: Cluster) -> None:
     cluster.admin.dead.add(1)
-    writer, accepted = cluster.writer(largest_batch=230), []
+    writer = cluster.writer(largest_batch=230)
+    accepted = []
 
     async def fill() -> None:
         for number in range(1_000):

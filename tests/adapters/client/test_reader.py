@@ -31,7 +31,8 @@ async def reads(stream: RecordStream) -> list[list[int]]:
 async def test_record_stream_excludes_aborted_and_open_transactions_only_with_read_committed(
     cluster: LogCluster, read_committed: bool, offsets: list[int]
 ) -> None:
-    log, reader = cluster.topics["t"][0], reader_of(cluster, read_committed=read_committed)
+    log = cluster.topics["t"][0]
+    reader = reader_of(cluster, read_committed=read_committed)
     log.begin_transaction()
     log.end_transaction(commit=False)
     log.append([(None, b"before")])
@@ -135,5 +136,6 @@ async def test_record_stream_waits_long_enough_for_a_slow_read_from_tiered_stora
     """Kafka 3.6 and 3.7 use the fetch's maximum wait as the deadline for tiered storage."""
     log = cluster.topics["t"][0]
     log.append([(None, b"v")])
-    log.local_start, log.remote_read_s = 1, 0.3
+    log.local_start = 1
+    log.remote_read_s = 0.3
     assert await reads(RecordStream(reader_of(cluster), 0, range(1), fetch_bytes=100)) == [[0]]

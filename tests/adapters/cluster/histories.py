@@ -58,7 +58,9 @@ def history(seed: int, batches: int = 60) -> Iterator[list[ClusterEvent]]:
 
 def _event(rng: random.Random, now: float) -> ClusterEvent:
     source = rng.choice([SourceName.POLL, SourceName.POLL, SourceName.ZOOKEEPER])
-    stamp, name, epoch = Stamp(source, now), rng.choice(NAMES), rng.randint(0, 9)
+    stamp = Stamp(source, now)
+    name = rng.choice(NAMES)
+    epoch = rng.randint(0, 9)
     isr = rng.choice([(1, 2, 3), (1, 2), (3,), ()])
     makers = [
         lambda: BrokersChanged(stamp, tuple(map(broker, rng.sample((1, 2, 3), rng.randint(1, 3))))),

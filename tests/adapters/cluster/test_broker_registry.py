@@ -11,7 +11,8 @@ from tests.adapters.cluster.clusters import broker
 
 def test_fencing_time_is_unknown_for_a_broker_that_was_already_down_at_the_first_poll():
     """The broker counts as missing until it responds itself."""
-    registry, events = BrokerRegistry(), []
+    registry = BrokerRegistry()
+    events = []
     for now, state in enumerate(
         (BrokerState.MISSING, BrokerState.FENCED, BrokerState.UP, BrokerState.FENCED)
     ):
@@ -21,6 +22,7 @@ def test_fencing_time_is_unknown_for_a_broker_that_was_already_down_at_the_first
 
 
 def test_metadata_log_supplies_the_start_of_an_outage_that_predates_the_first_poll():
-    registry, gone = BrokerRegistry(), broker(3, BrokerState.MISSING)
+    registry = BrokerRegistry()
+    gone = broker(3, BrokerState.MISSING)
     assert [seen.since for seen in registry.update([gone], {}, 100.0)] == [None], "the log is not read yet"
     assert [seen.since for seen in registry.update([replace(gone, since=42.0)], {}, 101.0)] == [42.0]

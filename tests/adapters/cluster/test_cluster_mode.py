@@ -14,14 +14,16 @@ def identified(
 
 
 def test_migration_state_from_zookeeper_overrides_the_cluster_mode_reported_by_brokers() -> None:
-    kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
+    kinds = ClusterModeTracker()
+    snapshot = ClusterSnapshot()
     snapshot = kinds.take(snapshot, identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION))
     snapshot = kinds.take(snapshot, identified(SourceName.POLL, Mode.ZOOKEEPER))
     assert (snapshot.mode, snapshot.migration) == (Mode.MIGRATING, MIGRATION)
 
 
 def test_mode_changes_to_kraft_only_after_zookeeper_stops_reporting_a_migration() -> None:
-    kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
+    kinds = ClusterModeTracker()
+    snapshot = ClusterSnapshot()
     snapshot = kinds.take(snapshot, identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION))
     snapshot = kinds.take(snapshot, identified(SourceName.POLL, Mode.KRAFT))
     assert snapshot.mode is Mode.MIGRATING
@@ -30,12 +32,14 @@ def test_mode_changes_to_kraft_only_after_zookeeper_stops_reporting_a_migration(
 
 
 def test_zookeeper_to_kraft_migration_state_is_restored_by_replaying_exported_events() -> None:
-    kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
+    kinds = ClusterModeTracker()
+    snapshot = ClusterSnapshot()
     for event in (
         identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION), identified(SourceName.POLL, Mode.ZOOKEEPER),
     ):  # fmt: skip
         snapshot = kinds.take(snapshot, event)
-    again, other = ClusterSnapshot(), ClusterModeTracker()
+    again = ClusterSnapshot()
+    other = ClusterModeTracker()
     for event in kinds.to_events(snapshot):
         again = other.take(again, event)
     assert (again.mode, again.migration) == (Mode.MIGRATING, MIGRATION)
@@ -44,12 +48,14 @@ def test_zookeeper_to_kraft_migration_state_is_restored_by_replaying_exported_ev
 
 
 def test_event_without_a_cluster_mode_leaves_the_mode_unchanged() -> None:
-    kinds, snapshot = ClusterModeTracker(), ClusterSnapshot(mode=Mode.KRAFT)
+    kinds = ClusterModeTracker()
+    snapshot = ClusterSnapshot(mode=Mode.KRAFT)
     snapshot = kinds.take(snapshot, ClusterIdentified(Stamp(SourceName.POLL, 1.0), "id", None))
     assert (snapshot.cluster_id, snapshot.mode) == ("id", Mode.KRAFT)
 
 
 def test_rollback_to_zookeeper_drops_the_metadata_version() -> None:
-    tracker, mixed = ClusterModeTracker(), ClusterSnapshot(mode=Mode.MIGRATING, metadata_version="3.9-IV0")
+    tracker = ClusterModeTracker()
+    mixed = ClusterSnapshot(mode=Mode.MIGRATING, metadata_version="3.9-IV0")
     assert tracker.take(mixed, identified(SourceName.POLL, Mode.MIGRATING)).metadata_version == "3.9-IV0"
     assert tracker.take(mixed, identified(SourceName.POLL, Mode.ZOOKEEPER)).metadata_version is None

@@ -13,20 +13,23 @@ def observed(broker: int, **sizes: int) -> LogDirsObserved:
 
 
 def test_topic_size_is_the_sum_of_its_leader_replicas() -> None:
-    store, topics = SizeStore(), TopicMap.of([topic("a"), topic("b")])
+    store = SizeStore()
+    topics = TopicMap.of([topic("a"), topic("b")])
     store.take(observed(1, a=100, b=0))
     store.take(observed(2, a=999, b=999))
     assert store.follow(topics).by_topic == {"a": 100, "b": 0}
 
 
 def test_topic_size_is_unknown_if_the_size_of_one_partition_is_missing() -> None:
-    store, topics = SizeStore(), TopicMap.of([topic("a", 2)])
+    store = SizeStore()
+    topics = TopicMap.of([topic("a", 2)])
     store.take(observed(1, a=100))
     assert store.follow(topics).by_topic == {}
 
 
 def test_unchanged_topic_sizes_reuse_the_cached_size_map() -> None:
-    store, topics = SizeStore(), TopicMap.of([topic("a")])
+    store = SizeStore()
+    topics = TopicMap.of([topic("a")])
     store.take(observed(1, a=100))
     first = store.follow(topics)
     store.take(observed(1, a=100))
@@ -43,10 +46,12 @@ def test_topic_size_is_known_even_if_log_dirs_arrive_before_the_topic_metadata()
 
 
 def test_adding_or_removing_a_topic_does_not_recompute_other_sizes(monkeypatch: pytest.MonkeyPatch) -> None:
-    store, topics = SizeStore(), TopicMap.of([topic("a"), topic("b")])
+    store = SizeStore()
+    topics = TopicMap.of([topic("a"), topic("b")])
     store.take(observed(1, a=100, b=7, c=5))
     store.follow(topics)
-    summed, original = list[str](), SizeStore._topic_bytes
+    summed = list[str]()
+    original = SizeStore._topic_bytes
 
     def counted(self: SizeStore, of: Topic) -> int | None:
         summed.append(of.name)

@@ -44,11 +44,9 @@ SILENCE = NoResponseError("no response").kind
     ],
 )
 def test_controller_is_lost_only_while_two_sources_agree(forwarding, write_age_s, responses, is_lost) -> None:
-    zookeeper, poll, reducer = (
-        Stamp(SourceName.ZOOKEEPER, NOW),
-        Stamp(SourceName.POLL, NOW),
-        SnapshotReducer(),
-    )
+    zookeeper = Stamp(SourceName.ZOOKEEPER, NOW)
+    poll = Stamp(SourceName.POLL, NOW)
+    reducer = SnapshotReducer()
     migration = write_age_s and Migration(101, 1, 78, NOW - write_age_s, (1, 2))
 
     during = reducer.apply([

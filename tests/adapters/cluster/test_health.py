@@ -127,7 +127,9 @@ def expected_health(rows, min_isr, is_strict=False) -> PartitionHealth:
         if row.leader == NOT_LOADED:
             counts["not_loaded"] += 1
             continue
-        is_led, in_sync, replicas = row.leader >= 0, len(row.isr), len(row.replicas)
+        is_led = row.leader >= 0
+        in_sync = len(row.isr)
+        replicas = len(row.replicas)
         needed = -1 if min_isr is None else min_isr if is_strict else min(min_isr, replicas)
         counts.update(
             offline=not is_led,
@@ -153,7 +155,8 @@ EVERY_MIN_ISR = pytest.mark.parametrize("settings", [(None,), (1,), (2,), (4,), 
 @EVERY_MIN_ISR
 def test_every_classifier_follows_the_definitions(settings) -> None:
     for row in (*ROWS, partition(0, 1_001, replicas=(1_001, 1), isr=(1_001,))):
-        packed, expected = build_table([row]), expected_health([row], *settings)
+        packed = build_table([row])
+        expected = expected_health([row], *settings)
         assert compute_health(packed, settings[0], is_strict=bool(settings[1:])) == expected, row
         assert list(unhealthy_partitions(packed, *settings)) == [(0, expected.worst)] * expected.troubled
         assert expected.of_class(expected.worst) == expected.troubled
@@ -175,13 +178,12 @@ def test_batches_and_totals_match_a_recount(settings, healthy) -> None:
 
 @EVERY_MIN_ISR
 def test_incremental_updates_match_a_recount(settings) -> None:
-    chance, rows = (
-        random.Random(1),
-        [partition(index, replicas=(1, 0, 1_001), isr=(1, 0, 1_001)) for index in range(3)],
-    )
+    chance = random.Random(1)
+    rows = [partition(index, replicas=(1, 0, 1_001), isr=(1, 0, 1_001)) for index in range(3)]
     health = ALL_HEALTHY
     for row in chance.choices([row for row in ROWS if len(row.replicas) == 3], k=40):
-        before, index = build_table(rows), chance.randrange(3)
+        before = build_table(rows)
+        index = chance.randrange(3)
         rows[index] = replace(row, index=index)
         health = update_health(health, changed_rows(before, build_table(rows)), *settings)
         assert health == expected_health(rows, *settings)

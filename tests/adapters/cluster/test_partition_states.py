@@ -32,8 +32,11 @@ from ktui.adapters.cluster.topics import Topic, TopicSettings
 from tests.support.decoded import decoded
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
-OK, SHORT, OFFLINE = partition(0, (1, 3)), partition(0, (1, 3, 4), (1, 3)), partition(0, (1, 3), ())
-WAITING, UNLISTED = partition(0, (1, 2)), partition(0, (), leader=1)
+OK = partition(0, (1, 3))
+SHORT = partition(0, (1, 3, 4), (1, 3))
+OFFLINE = partition(0, (1, 3), ())
+WAITING = partition(0, (1, 2))
+UNLISTED = partition(0, (), leader=1)
 UNLOADED = partition(0, (), leader=NOT_LOADED)
 
 
@@ -69,11 +72,9 @@ def with_silent_broker(only: Topic, **fields) -> ClusterSnapshot:
     ],
 )
 def test_topic_has_the_state_of_its_worst_partitions(only, states, problems, flags) -> None:
-    stalls, rows, states = (
-        lasting_stalls(with_silent_broker(only)),
-        list(partitions(only.table)),
-        states.split(),
-    )
+    stalls = lasting_stalls(with_silent_broker(only))
+    rows = list(partitions(only.table))
+    states = states.split()
     assert [partition_state(only, row, stalls) for row in rows] == states
     assert summarize_topic(only, stalls) == (states[0], states.count(states[0]))
     assert (problem_partitions(only, stalls), has_problem(only, stalls)) == (problems, bool(problems))

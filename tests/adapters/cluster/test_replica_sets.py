@@ -121,7 +121,8 @@ def test_broker_filter_selects_every_replica_set_that_may_contain_the_broker() -
 
 def test_bulk_interning_of_replica_sets_is_thread_safe() -> None:
     """A trace function simulates another thread running between any two lines."""
-    rows, number = struct.pack(">i", TWINS[0]) * 9, intern_replicas(TWINS[:1])
+    rows = struct.pack(">i", TWINS[0]) * 9
+    number = intern_replicas(TWINS[:1])
     turns = random.Random(1)
 
     def add(frame: FrameType, event: str, argument: object) -> Any:

@@ -48,7 +48,8 @@ def test_updating_the_topic_map_does_not_copy_chunks_of_unchanged_topics() -> No
 @pytest.mark.parametrize("seed", range(5))
 def test_topic_map_matches_a_plain_dict_after_any_sequence_of_changes(seed: int) -> None:
     chance = random.Random(seed)
-    topics, plain = TopicMap(), {}
+    topics = TopicMap()
+    plain = {}
     for _ in range(60):
         put = [topic(f"t{chance.randrange(3000)}", chance.randrange(4)) for _ in range(chance.randrange(200))]
         gone = [f"t{chance.randrange(3000)}" for _ in range(chance.randrange(200))]

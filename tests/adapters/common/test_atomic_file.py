@@ -9,7 +9,8 @@ from ktui.adapters.common.atomic_file import write_atomically
 
 
 def test_atomic_write_keeps_the_permissions_and_symlink_of_an_existing_file(tmp_path):
-    real, link = tmp_path / "real", tmp_path / "link"
+    real = tmp_path / "real"
+    link = tmp_path / "link"
     real.write_text("old")
     real.chmod(0o640)
     link.symlink_to(real)

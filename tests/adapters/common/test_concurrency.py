@@ -17,7 +17,8 @@ async def test_shielded_task_propagates_results_and_errors() -> None:
 async def test_shielded_task_logs_no_error_if_it_fails_after_its_caller_is_cancelled(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    loop, reported = asyncio.get_running_loop(), []
+    loop = asyncio.get_running_loop()
+    reported = []
     monkeypatch.setattr(loop, "call_exception_handler", reported.append)
     request = loop.create_future()
     caller = asyncio.create_task(shielded(request))

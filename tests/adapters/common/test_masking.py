@@ -101,7 +101,8 @@ def flatten_some(rng: random.Random, content: dict) -> dict:
 
 
 def test_neither_flattening_a_record_nor_widening_a_mask_reveals_a_value() -> None:
-    rng, numbers = random.Random(3), itertools.count()
+    rng = random.Random(3)
+    numbers = itertools.count()
 
     def tree(depth: int) -> dict:
         return {
@@ -113,7 +114,8 @@ def test_neither_flattening_a_record_nor_widening_a_mask_reveals_a_value() -> No
         return set(re.findall(r"\d+", masked([MaskRule("*", "".join(steps))], json.dumps(content))))
 
     for _ in range(1_000):
-        nested, steps = tree(3), rng.choices([".a", ".b", ".c", "[]", "..a"], k=rng.randint(2, 3))
+        nested = tree(3)
+        steps = rng.choices([".a", ".b", ".c", "[]", "..a"], k=rng.randint(2, 3))
         flat = flatten_some(rng, nested)
         assert shown(steps, flat) <= shown(steps, nested), (steps, flat)
         assert shown(steps[:-1], flat) <= shown(steps, flat), (steps, flat)

@@ -56,7 +56,8 @@ def test_existing_directory_keeps_its_mode(tmp_path):
 
 
 def test_file_keeps_values_that_strict_json_lacks(tmp_path):
-    file, content = StateFile(tmp_path / "a.json", Saved), Saved("\udcff", inf)
+    file = StateFile(tmp_path / "a.json", Saved)
+    content = Saved("\udcff", inf)
     assert file.save(content)
     assert file.load() == content
 

@@ -17,7 +17,8 @@ def test_background_work_proceeds_while_the_ui_is_idle() -> None:
 
 
 def test_background_work_waits_while_the_ui_is_busy(monkeypatch: pytest.MonkeyPatch) -> None:
-    way, done = ScreenPriority(), list[int]()
+    way = ScreenPriority()
+    done = list[int]()
     way.is_taken = True
     done_at_each_pause = list[int]()
 
@@ -54,7 +55,8 @@ def test_permanently_busy_ui_does_not_starve_background_work(
 
 @pytest.mark.parametrize(("busy_polls", "expected"), [(0, 0), (2, 2), (99, 4)])
 def test_task_waits_briefly_for_the_ui_of_its_loop(busy_polls, expected, monkeypatch) -> None:
-    ui, polls = ScreenPriority(), []
+    ui = ScreenPriority()
+    polls = []
     ui.is_taken = busy_polls > 0
 
     async def sleep(seconds):

@@ -52,7 +52,8 @@ async def test_tasks_of_a_departed_connect_worker_become_unassigned() -> None:
 
 
 async def test_departed_connect_workers_are_detected_only_after_the_broker_list_is_loaded() -> None:
-    pool, snapshots = Pool(), [ClusterSnapshot(), SNAPSHOT]
+    pool = Pool()
+    snapshots = [ClusterSnapshot(), SNAPSHOT]
     pool.broker.responses |= connect_group("one:8083")
     members = ConnectMembers(cast(Any, pool), lambda: snapshots.pop(0))
     assert await members.mark_departed_workers(FOUND) == FOUND
@@ -68,7 +69,8 @@ async def test_connector_states_are_unchanged_if_the_group_of_the_connect_worker
 
 
 async def test_connector_is_reported_as_failed_while_its_worker_is_gone() -> None:
-    pool, detector = Pool(), ConnectorChangeDetector()
+    pool = Pool()
+    detector = ConnectorChangeDetector()
     pool.broker.responses |= connect_group("one:8083")
     assert list(detector.update(FOUND)) == []
     (step,) = detector.update(await members_of(pool).mark_departed_workers(FOUND))

@@ -76,7 +76,8 @@ def test_connector_of_a_departed_worker_becomes_critical_if_it_stays_unassigned(
 
 def test_unassigned_connector_turns_critical_after_the_grace_period_even_without_a_new_poll() -> None:
     lost = Connector("files", "sink", "UNASSIGNED", "w:8083", gone=("w:8083",), since=NOW)
-    watch, view = ProblemDetector(), ConnectorsSnapshot((lost,))
+    watch = ProblemDetector()
+    view = ConnectorsSnapshot((lost,))
     snapshot = ClusterSnapshot()
     assert watch.check(snapshot, connectors=view, now=NOW + 10).by_key[KEY].severity is Severity.AMBER
     assert watch.changes_at == NOW + RESTART_GRACE_S

@@ -78,7 +78,8 @@ async def test_dead_letter_count_is_incomplete_if_a_partition_has_no_leader(
 async def test_open_transaction_makes_the_dead_letter_count_incomplete_until_it_ends(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    stored, counter = fake_cluster.logs[DLQ, 0][0], CauseCounter(DLQ, ())
+    stored = fake_cluster.logs[DLQ, 0][0]
+    counter = CauseCounter(DLQ, ())
     stored.state = "open"
     found = await step(counter, fake_cluster)
     assert (found.records, found.is_complete) == (0, False)
@@ -106,7 +107,8 @@ async def test_counting_dead_letters_does_not_decompress_all_partitions_at_once(
 async def test_dead_letter_count_still_reports_a_corrupt_batch_after_a_refresh(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    stored, counter = fake_cluster.logs[DLQ, 0][1], CauseCounter(DLQ, ())
+    stored = fake_cluster.logs[DLQ, 0][1]
+    counter = CauseCounter(DLQ, ())
     stored.data = stored.data[:-1] + b"?"
     for _ in range(2):
         found = await step(counter, fake_cluster)

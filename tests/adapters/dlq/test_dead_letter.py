@@ -184,9 +184,7 @@ def test_dead_letter_topics_are_recognized_by_name() -> None:
 
 
 def test_twice_failed_quarkus_record_reports_the_original_topic_and_the_latest_error() -> None:
-    second, first = (
-        quarkus_headers("orders-dlq", 0, 9, "B", "second"),
-        quarkus_headers("orders", 1, 2, "A", "first"),
-    )
+    second = quarkus_headers("orders-dlq", 0, 9, "B", "second")
+    first = quarkus_headers("orders", 1, 2, "A", "first")
     read = dead_letter((*second, *first))
     assert (read.origin, read.cause.exception, read.message) == (("orders", 1, 2), "B", "second")

@@ -21,7 +21,11 @@ from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.tables import build_table
 from tests.support.kio_schemas import load_request_schema
 
-FETCH, LIST_OFFSETS, OFFSET_FETCH, DESCRIBE, LIST = 1, 2, 9, 15, 16
+FETCH = 1
+LIST_OFFSETS = 2
+OFFSET_FETCH = 9
+DESCRIBE = 15
+LIST = 16
 RANGES: Final = {FETCH: (4, 12), LIST_OFFSETS: (1, 7), OFFSET_FETCH: (1, 8), DESCRIBE: (0, 5), LIST: (0, 5)}
 TOPIC: Final = "orders"
 PARTITIONS: Final = 3

@@ -49,7 +49,9 @@ class LargeGroup(KnownBrokers):
     """Acts as the pool and all its links. Broker 1 coordinates the group, and every partition lags."""
 
     def __init__(self, members: int, partitions: int, pieces: ExcludingMeter) -> None:
-        self.members, self.partitions, self.pieces = members, partitions, pieces
+        self.members = members
+        self.partitions = partitions
+        self.pieces = pieces
         rows = [Partition(i, 1 + i % BROKERS, 1, (1,), (1,), (), -1) for i in range(partitions)]
         self.snapshot = ClusterSnapshot(
             brokers=tuple(Broker(b, "h", 1, None, BrokerState.UP) for b in range(1, BROKERS + 1)),

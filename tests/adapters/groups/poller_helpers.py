@@ -31,7 +31,8 @@ async def watching(
 ) -> AsyncIterator[GroupPoller]:
     async with running(*coordinators):
         brokers = {number: one.address for number, one in enumerate(coordinators, 1)}
-        pool, snapshot = pool_of(brokers), snapshot_of(brokers)
+        pool = pool_of(brokers)
+        snapshot = snapshot_of(brokers)
         watch = GroupPoller(pool, lambda: snapshot, on_view)
         task = asyncio.create_task(watch.run())
         try:

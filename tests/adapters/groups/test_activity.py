@@ -76,7 +76,8 @@ def test_commit_log_dates_a_stall_from_the_return_of_the_members(monkeypatch) ->
 
 
 def test_wait_for_a_transaction_does_not_count_as_a_stall_once_it_ends() -> None:
-    series, stalls = LagSeries(), []
+    series = LagSeries()
+    stalls = []
     for at, stable in ((0, 5), (900, 5), (905, 50)):
         series.add(Sample(at, 5, 50, 45))
         series.set_first_record(FirstRecord(5, 0, stable))

@@ -55,10 +55,13 @@ async def test_batch_is_fetched_once_for_all_groups_and_polls() -> None:
 
 @pytest.mark.parametrize("seed", range(8))
 async def test_shared_batches_give_the_records_that_were_written(seed: int) -> None:
-    rng, polled = random.Random(seed), PolledLog()
-    log, readable = polled.log, list[int]()
+    rng = random.Random(seed)
+    polled = PolledLog()
+    log = polled.log
+    readable = list[int]()
     for _ in range(30):
-        start, value = log.high_watermark, bytes(rng.choice([1, 3_000]))
+        start = log.high_watermark
+        value = bytes(rng.choice([1, 3_000]))
         if rng.random() < 0.5:
             log.append([(None, value)] * rng.randint(1, 30), codec=rng.randrange(5))
             readable += range(start, log.high_watermark)
@@ -80,7 +83,8 @@ async def test_batches_of_a_replaced_log_are_not_reused(is_recreated: bool) -> N
     if is_recreated:
         (polled.log,) = polled.cluster.create("t")
     else:
-        polled.log.batches, polled.log.leader_epoch = [], 1
+        polled.log.batches = []
+        polled.log.leader_epoch = 1
     polled.log.append_at(777)
     assert await polled.poll(0) == [(0, 777, 1)]
 
@@ -97,7 +101,8 @@ async def test_fetches_are_bounded_without_a_traffic_limit_and_continue_in_the_n
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(automatic_records, "ROUND_BYTES", 250_000)
-    polled, offsets = PolledLog(5), range(0, 500, 100)
+    polled = PolledLog(5)
+    offsets = range(0, 500, 100)
     for _ in range(2):
         assert (await polled.poll(*offsets)).count(POSTPONED) == 2
     start_next_round(monkeypatch)
@@ -115,7 +120,8 @@ async def test_search_through_aborted_records_ends_even_with_one_fetch_per_round
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(automatic_records, "ROUND_BYTES", 1)
-    polled, offset = PolledLog(), 0
+    polled = PolledLog()
+    offset = 0
     for commit in (False, False, True):
         polled.log.begin_transaction(value=bytes(5_000))
         polled.log.end_transaction(commit=commit)
@@ -127,7 +133,8 @@ async def test_search_through_aborted_records_ends_even_with_one_fetch_per_round
 
 
 async def test_only_cached_batches_are_used_without_spare_traffic(monkeypatch: pytest.MonkeyPatch) -> None:
-    polled, spare = PolledLog(2), 500
+    polled = PolledLog(2)
+    spare = 500
     monkeypatch.setattr(polled.cluster.pool.gate, "spare_bytes", lambda: spare)
     await polled.poll(0)
     assert polled.records.leaves_spare_traffic()
@@ -140,7 +147,8 @@ async def test_only_cached_batches_are_used_without_spare_traffic(monkeypatch: p
 
 async def test_only_a_command_reads_tiered_storage() -> None:
     polled = PolledLog(4)
-    polled.log.local_start, polled.log.remote_read_s = 200, 0
+    polled.log.local_start = 200
+    polled.log.remote_read_s = 0
     assert await polled.poll(5, 199, 350) == [(5, 200, None), (199, 200, None), (350, 350, 400)]
     assert sorted(polled.fetched_offsets) == [200, 350]
     found = await read_first_records(polled.cluster.client, polled.topics, [PartitionOffset("t", 0, 5)])
@@ -159,7 +167,9 @@ async def test_topic_config_decides_if_the_broker_reports_no_local_start(
 
 
 def test_lower_bound_from_tiered_storage_ends_when_the_group_catches_up(monkeypatch):
-    now, series, ranges = time.monotonic(), LagSeries(), OffsetRangeCache()
+    now = time.monotonic()
+    series = LagSeries()
+    ranges = OffsetRangeCache()
     series.add(Sample(now - 1, 5, 9000, 8995, 0))
     series.next_fetch_offset(None)
     series.set_first_record(FirstRecord(5, int(1000 * (time.time() - 7200)), None))

@@ -31,7 +31,8 @@ from tests.adapters.groups.poller_helpers import until, watching
 from tests.tui.builders import NOW, partition, small, topic
 from tests.tui.group_builders import listed, view
 
-STORED_OFFLINE, STORED_ONLINE = "b", "a"
+STORED_OFFLINE = "b"
+STORED_ONLINE = "a"
 
 
 def with_offsets(snapshot: ClusterSnapshot, leader: int) -> ClusterSnapshot:
@@ -44,14 +45,16 @@ def with_offsets(snapshot: ClusterSnapshot, leader: int) -> ClusterSnapshot:
 
 def test_group_alert_does_not_resolve_while_its_offsets_partition_is_offline() -> None:
     """After a restart of the watcher the group is in no list at all."""
-    snapshot, groups = with_offsets(small(), -1), view(listed("other"), details={})
+    snapshot = with_offsets(small(), -1)
+    groups = view(listed("other"), details={})
     state = ClusterState(snapshot, groups=groups)
     assert not is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_OFFLINE, state, 1e6)
     assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_ONLINE, state, 1e6)
 
 
 def test_group_health_is_unknown_while_an_offsets_partition_is_offline() -> None:
-    watch, groups = ProblemDetector(), view(listed("billing"))
+    watch = ProblemDetector()
+    groups = view(listed("billing"))
     for leader, is_unknown in ((2, False), (-1, True), (2, False)):
         found = watch.check(with_offsets(small(), leader), groups, now=NOW)
         assert ("groups" in found.not_known) is is_unknown
@@ -64,7 +67,8 @@ async def test_group_stays_listed_as_stale_while_its_offsets_partition_is_offlin
     monkeypatch.setattr(watch_module, "LIST_INTERVAL_S", 0.0)
     monkeypatch.setattr(group_lists, "COORDINATOR_SETTLE_S", 0.0)
     monkeypatch.setattr(group_lists, "MOVE_TIMEOUT_S", 0.0)
-    one, two = Coordinator([STORED_ONLINE]), Coordinator([STORED_OFFLINE])
+    one = Coordinator([STORED_ONLINE])
+    two = Coordinator([STORED_OFFLINE])
     async with watching(one, two) as watch:
         healthy = broken = watch.snapshot()
         watch.set_interest(GroupInterest(has_list=True, groups=frozenset({STORED_OFFLINE})))

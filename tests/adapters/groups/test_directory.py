@@ -23,7 +23,8 @@ from ktui.adapters.topic_users.groups import GroupScan
 from tests.support.clusters.coordinator_cluster import PARTITIONS, CoordinatorCluster
 from tests.support.patience import PATIENCE_S
 
-GROUP, OTHER = "team-billing", "team-audits"
+GROUP = "team-billing"
+OTHER = "team-audits"
 SHORT_S = 0.2
 Read = Callable[[GroupDirectory], Awaitable[ListedGroups]]
 both_reads = pytest.mark.parametrize(

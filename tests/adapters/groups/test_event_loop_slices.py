@@ -15,7 +15,8 @@ from tests.adapters.groups.large_group import COMMITTED, END, NAME, LargeGroup
 from tests.support.loop_slices import LoopSliceProfiler
 from tests.support.patience import PATIENCE_S
 
-MEMBERS, PARTITIONS = 300, 10_000
+MEMBERS = 300
+PARTITIONS = 10_000
 MOST_CALLS = 60_000
 """Some 10 ms of work."""
 

@@ -56,7 +56,8 @@ def test_groups_of_an_unresponsive_coordinator_are_kept_and_marked_stale() -> No
 
 
 def test_groups_of_a_dead_coordinator_stay_listed_until_the_others_had_time_to_load_them() -> None:
-    book, now = GroupStore(), time.monotonic()
+    book = GroupStore()
+    now = time.monotonic()
     for broker, groups in ((1, (listed("g"), listed("h"))), (2, ()), (3, ())):
         take_list(book, broker, groups, [1, 2, 3], now)
     book.take_groups({"g": GroupReport(None, {("t", 0): Committed(5)}, None)}, 1.0)
@@ -88,7 +89,8 @@ def test_known_groups_are_kept_while_no_broker_is_up() -> None:
 def test_vanished_group_is_dropped_after_a_timeout_even_if_one_broker_never_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    book, now = GroupStore(), time.monotonic()
+    book = GroupStore()
+    now = time.monotonic()
     take_list(book, 1, (listed("a"),), [1, 2], now)
     book.fail_list(2, FAULT, [1, 2])
     take_list(book, 1, (), [1, 2], now)
@@ -121,7 +123,8 @@ def test_group_that_no_broker_lists_keeps_its_lag_unless_its_coordinator_confirm
     monkeypatch: pytest.MonkeyPatch, error: int
 ) -> None:
     async def lags_after_vanishing() -> dict[str, int | None]:
-        old, new = Coordinator(["g"]), Coordinator([])
+        old = Coordinator(["g"])
+        new = Coordinator([])
         async with watching(old, new) as poller:
             poller.set_interest(GroupInterest(has_list=True, groups=frozenset({"g"})))
             await seconds_until(lambda: any(each.lag for each in poller.view.details.values()))

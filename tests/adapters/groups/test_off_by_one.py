@@ -34,13 +34,15 @@ class Group:
         self.clock = Clock()
         patch.setattr(store, "time", self.clock)
         patch.setattr(lag, "time", self.clock)
-        self.store, self._rules = store.GroupStore(), GroupProblems()
+        self.store = store.GroupStore()
+        self._rules = GroupProblems()
         self._written: dict[tuple[int, int], float] = {}
         self.ever: set[tuple[str, str]] = set()
 
     def stay(self, seconds: int, offsets: Sequence[tuple[int, int]], start: int = 0) -> set[tuple[str, str]]:
         """Hold the committed and end offset of each partition, and return the problems afterwards."""
-        store, keys = self.store, [("t", index) for index in range(len(offsets))]
+        store = self.store
+        keys = [("t", index) for index in range(len(offsets))]
         seen = GroupDescription(
             "g", "Stable", (Member("m", None, "c", "h", {"t": tuple(range(len(keys)))}),), ""
         )
@@ -139,7 +141,8 @@ def test_stuck_group_that_skips_a_record_is_not_mistaken_for_an_off_by_one_commi
 def test_lag_of_one_is_diagnosed_as_stuck_only_if_the_record_is_newer_than_the_commit(
     record_age_s: int, is_stuck: bool
 ) -> None:
-    moves, record = [OffsetMove(fact_builders.NOW - 300, 4)], fact_builders.unread(4, record_age_s)
+    moves = [OffsetMove(fact_builders.NOW - 300, 4)]
+    record = fact_builders.unread(4, record_age_s)
     facts = fact_builders.group(
         *(fact_builders.part(index, end=5, moves=moves, unread=record) for index in range(3))
     )

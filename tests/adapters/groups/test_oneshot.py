@@ -37,7 +37,8 @@ class Loading(Coordinator):
 
     def __init__(self, *, ever: bool) -> None:
         super().__init__(["billing"])
-        groups, self.list_requests = self.responses[LIST], 0
+        groups = self.responses[LIST]
+        self.list_requests = 0
 
         def respond(request: object) -> bytes:
             self.list_requests += 1
@@ -76,7 +77,8 @@ async def test_group_listing_reports_a_coordinator_that_never_becomes_ready() ->
 async def test_group_is_reported_as_missing_only_if_a_second_listing_lacks_it_too(
     empty_lists: int, requests: int
 ) -> None:
-    coordinator, seen = Coordinator(["billing"]), []
+    coordinator = Coordinator(["billing"])
+    seen = []
     groups = coordinator.responses[LIST]
 
     def respond(request: object) -> bytes:

@@ -46,7 +46,8 @@ def names(first: int, count: int) -> list[str]:
 
 
 async def test_first_read_continues_from_the_list_to_a_limited_number_of_groups() -> None:
-    one, two = Coordinator(names(0, 150)), Coordinator(names(150, 150))
+    one = Coordinator(names(0, 150))
+    two = Coordinator(names(150, 150))
     async with watching(one, two) as watch:
         watch.set_interest(unread_groups(watch.view))
         await until(lambda: unread_groups(watch.view).is_nothing)
@@ -54,7 +55,8 @@ async def test_first_read_continues_from_the_list_to_a_limited_number_of_groups(
 
 
 async def test_group_poller_describes_only_the_visible_groups() -> None:
-    one, two = Coordinator(names(0, 5_000)), Coordinator(names(5_000, 5_000))
+    one = Coordinator(names(0, 5_000))
+    two = Coordinator(names(5_000, 5_000))
     async with watching(one, two) as watch:
         await asyncio.sleep(0)
         assert (one.keys(), two.keys()) == ([], [])
@@ -119,7 +121,8 @@ async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
 ) -> None:
     monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
     monkeypatch.setattr(watch_module, "LIST_INTERVAL_S", 0.5)
-    one, two = Coordinator(names(0, 2)), Coordinator(names(2, 2))
+    one = Coordinator(names(0, 2))
+    two = Coordinator(names(2, 2))
     two.is_hung = True
     async with watching(one, two) as watch:
         watch.set_interest(GroupInterest(True, frozenset(names(0, 4))))
@@ -154,7 +157,9 @@ async def test_group_stays_listed_while_its_coordinator_changes(
     for module in (group_lists, watch_module):
         monkeypatch.setattr(module, "COORDINATOR_SETTLE_S", 0.05)
     monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
-    one, two, three = Coordinator(["g"]), Coordinator([]), Coordinator([])
+    one = Coordinator(["g"])
+    two = Coordinator([])
+    three = Coordinator([])
     snapshots: list[GroupsSnapshot] = []
     async with watching(one, two, three, on_view=snapshots.append) as watch:
         watch.set_interest(GroupInterest(True, frozenset({"g"})))
@@ -183,7 +188,8 @@ async def test_off_screen_groups_are_polled_in_the_background(
     monkeypatch.setattr(watch_module, "IDLE_STEP_S", 0.05)
     for name in ("MIN_CYCLE_S", "PRIORITY_CYCLE_S"):
         monkeypatch.setattr(watch_module, name, 3_600.0)
-    one, two = Coordinator(names(0, 120)), Coordinator(names(120, 3))
+    one = Coordinator(names(0, 120))
+    two = Coordinator(names(120, 3))
     async with watching(one, two) as watch:
         await until(lambda: len(watch.view.details) == 123)
         assert {detail.lag for detail in watch.view.details.values()} == {LAG}
@@ -235,7 +241,8 @@ async def test_lag_is_unknown_while_a_leader_returns_no_end_offsets(
 
 async def test_the_consumers_of_a_topic_are_found_among_many_groups() -> None:
     readers = frozenset(names(150, 3))
-    one, two = Coordinator(names(0, 250), readers=readers), Coordinator(names(250, 10), readers=frozenset())
+    one = Coordinator(names(0, 250), readers=readers)
+    two = Coordinator(names(250, 10), readers=frozenset())
     async with watching(one, two) as watch:
         watch.set_interest(GroupInterest(has_list=True, topic=TOPIC))
         await until(lambda: watch.view.readers is not None and watch.view.readers.is_complete)
@@ -249,7 +256,8 @@ async def test_the_consumers_of_a_topic_are_found_among_many_groups() -> None:
 
 async def test_group_reader_returns_the_groups_of_all_reachable_coordinators_and_their_lag() -> None:
     readers = frozenset(names(1, 2))
-    one, two = Coordinator(names(0, 3), readers=readers), Coordinator(names(3, 2), readers=frozenset())
+    one = Coordinator(names(0, 3), readers=readers)
+    two = Coordinator(names(3, 2), readers=frozenset())
     async with running(one, two):
         brokers = {1: one.address, 2: two.address}
         pool = pool_of(brokers)
@@ -326,7 +334,8 @@ async def test_group_poll_results_are_published_without_waiting_for_a_hung_coord
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 10 * PATIENCE_S)
-    healthy, hung = Coordinator(names(0, 3)), Coordinator(names(3, 3))
+    healthy = Coordinator(names(0, 3))
+    hung = Coordinator(names(3, 3))
     hung.responses[DESCRIBE] = lambda _: None
     views = [GroupsSnapshot()]
     async with watching(healthy, hung, on_view=views.append) as watch:

@@ -47,7 +47,8 @@ def test_stall_start_is_the_time_of_the_oldest_unread_record_if_no_commit_was_ob
 
 
 def test_stuck_or_record_losing_group_is_critical_and_a_slow_or_blocked_group_is_a_warning() -> None:
-    amber, red = Severity.AMBER, Severity.RED
+    amber = Severity.AMBER
+    red = Severity.RED
     assert kinds(part(status=LagStatus.OPEN_TRANSACTION)) == [(ProblemKind.OPEN_TRANSACTION, amber)]
     assert kinds(part(lost=7)) == [(ProblemKind.GROUP_LOSING_RECORDS, red), (ProblemKind.GROUP_STUCK, red)]
     assert kinds(part(status=LagStatus.WARNING, standing=None)) == [(ProblemKind.GROUP_BEHIND, amber)]
@@ -144,7 +145,8 @@ def test_one_off_check_reports_unknown_health_if_the_time_lag_is_only_a_lower_bo
 def test_problem_detection_rechecks_only_the_groups_that_changed() -> None:
     """This holds even while all groups are stuck and a broker is down."""
     details = [detail(f"group-{number:04}", *map(part, range(10))) for number in range(1_000)]
-    rules, snapshot = GroupProblems(), cluster(NOW - 610)
+    rules = GroupProblems()
+    snapshot = cluster(NOW - 610)
     first = rules.detect(view(*details), snapshot)
     assert (len(first), rules.judged) == (1_000, 1_000)
     changed = view(*details[:-3], *(replace(one) for one in details[-3:]))
@@ -169,7 +171,8 @@ def test_broker_failure_after_a_group_got_stuck_is_not_reported_as_the_cause() -
 def test_stall_is_unknown_for_a_while_if_the_traffic_limit_delays_the_commit_log(
     stall_s: float, was_reported: bool, is_stuck: bool
 ) -> None:
-    detector, stalled = GroupProblems(), part(standing=Stall(stall_s))
+    detector = GroupProblems()
+    stalled = part(standing=Stall(stall_s))
     if was_reported:
         detector.detect(view(detail("reports", stalled)), cluster())
     waiting = replace(view(detail("reports", stalled)), pending_logs=frozenset({"reports"}))

@@ -57,10 +57,14 @@ def test_stall_that_outlasts_a_session_stays_one_problem_whose_clock_never_resta
 def test_only_two_returns_can_excuse_a_stall_and_each_excuse_ends(monkeypatch, seed: int) -> None:
     random = Random(seed)
     members = churn(random, FAULT_AT)
-    returns, had_members, changed_at = 0, True, float(FAULT_AT)
+    returns = 0
+    had_members = True
+    changed_at = float(FAULT_AT)
     for at, problems in stalled_group(monkeypatch, random, members, FAULT_AT).watch(2_000):
         if bool(members(at)) != had_members:
-            had_members, changed_at, returns = not had_members, at, returns + (not had_members)
+            changed_at = at
+            returns = returns + (not had_members)
+            had_members = not had_members
         if at - (FAULT_AT if returns >= 3 else changed_at) > 320:
             assert [each.severity for each in problems if each.affects_health] == [Severity.RED], at
 
@@ -79,7 +83,8 @@ def test_slow_group_that_stops_committing_never_looks_recovered(monkeypatch, see
 @pytest.mark.parametrize("seed", SEEDS)
 def test_restarts_cannot_hide_a_slow_group(monkeypatch, seed: int) -> None:
     random = Random(seed)
-    up_s, down_s = random.uniform(45, 350), random.uniform(25, 120)
+    up_s = random.uniform(45, 350)
+    down_s = random.uniform(25, 120)
     period_s = up_s + down_s
     group = WatchedGroup(
         monkeypatch,

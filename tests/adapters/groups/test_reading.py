@@ -35,7 +35,9 @@ class Coordinator(RespondingLink):
             ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS: self._share_offsets,
         })  # fmt: skip
         self.listed = GroupListing("g", 1, kind, "consumer", "Stable" if held else "Empty")
-        self.committed, self.held, self.visible = committed, held, visible
+        self.committed = committed
+        self.held = held
+        self.visible = visible
 
     async def detail(self) -> GroupDetail:
         book = GroupStore()
@@ -114,7 +116,8 @@ async def test_reading_a_classic_group_sends_only_describe_groups_and_offset_fet
 async def test_cancelled_group_read_leaves_no_request_running(
     monkeypatch: pytest.MonkeyPatch, steps: int
 ) -> None:
-    link, before = Coordinator(GroupType.CLASSIC, NONE), asyncio.all_tasks()
+    link = Coordinator(GroupType.CLASSIC, NONE)
+    before = asyncio.all_tasks()
     monkeypatch.setattr(link, "versions", asyncio.Event().wait)
     reading = asyncio.create_task(link.detail())
     for _ in range(steps):

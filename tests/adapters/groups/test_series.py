@@ -62,7 +62,8 @@ def test_first_unread_record_of_a_stalled_partition_is_fetched_even_if_its_age_i
 ) -> None:
     """The offset that was added while watching may be a transaction marker."""
     monkeypatch.setattr(lag.time, "monotonic", lambda: 40.0)
-    series, requested = LagSeries(), []
+    series = LagSeries()
+    requested = []
     for at in (0, 10, 40):
         series.add(Sample(at, 5, 6, 1, 0))
         requested.append(series.next_fetch_offset(WriteTimeEstimate(0.0, 5.0)))
@@ -114,7 +115,8 @@ def time_lag(series: LagSeries) -> tuple[int, bool]:
 def test_postponed_fetch_stays_due_and_turns_an_outdated_time_lag_into_a_lower_bound(
     monkeypatch: pytest.MonkeyPatch, committed: int, elapsed_s: int, expected: tuple[int, bool]
 ) -> None:
-    now, series = 10_000.0, LagSeries()
+    now = 10_000.0
+    series = LagSeries()
     monkeypatch.setattr(lag.time, "monotonic", lambda: now)
     series.add(Sample(now, 5, 9, 4, 0))
     assert series.next_fetch_offset(None) == 5
@@ -176,7 +178,9 @@ def test_record_write_times_are_interpolated_from_observed_end_offsets() -> None
 def test_records_written_between_the_lag_and_the_end_offset_are_no_progress(
     acknowledged: int, moves: int
 ) -> None:
-    series, positions, jitter = LagSeries(), [], Random(1)
+    series = LagSeries()
+    positions = []
+    jitter = Random(1)
     for poll in range(60):
         lag = 500 + (100 - acknowledged) * poll
         end = 1_000 + 100 * poll + jitter.randrange(20)

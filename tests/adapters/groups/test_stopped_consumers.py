@@ -32,7 +32,8 @@ from tests.adapters.groups.problem_builders import NOW, detail, found, part, vie
 from tests.adapters.groups.store_steps import take_ends, take_records
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
 
-HOUR_S, DAY_S = 3_600.0, 86_400.0
+HOUR_S = 3_600.0
+DAY_S = 86_400.0
 
 
 def empty(left_s: float | None, behind_s: float = 2 * HOUR_S, lost: int = 0) -> GroupDetail:
@@ -170,8 +171,11 @@ def test_memberless_group_is_reported_as_losing_records_only_on_topics_with_rece
     topic_idle_s: float, expected: list[ProblemKind]
 ) -> None:
     """A job that assigns partitions itself still commits on `orders`, but may have dropped `old`."""
-    now, old, orders = time.time(), ("old", 0), ("orders", 0)
-    store, offsets = GroupStore(), {old: Committed(5), orders: Committed(9)}
+    now = time.time()
+    old = ("old", 0)
+    orders = ("orders", 0)
+    store = GroupStore()
+    offsets = {old: Committed(5), orders: Committed(9)}
     store.take_groups({"g": GroupReport(GroupDescription("g", "Empty", (), ""), offsets)}, now + 400)
     for _ in range(2):
         ends = dict.fromkeys(offsets, (9, time.monotonic()))
@@ -218,7 +222,8 @@ def test_group_without_members_is_not_a_problem_if_it_committed_seconds_ago() ->
 
 
 def test_commit_history_is_read_for_stuck_groups_before_empty_groups() -> None:
-    turns, order = CommitPatternQueue(), []
+    turns = CommitPatternQueue()
+    order = []
     for _ in range(3):
         turns.offer([empty(None), detail("stuck", part())])
         order.append(turns.next())

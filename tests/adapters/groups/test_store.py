@@ -170,7 +170,8 @@ def test_lag_of_an_off_screen_group_is_published_once_end_offsets_arrive() -> No
 
 
 def test_ten_minutes_of_lag_history_are_kept_for_off_screen_groups(monkeypatch: pytest.MonkeyPatch) -> None:
-    book, now = GroupStore(), 1_000_000.0
+    book = GroupStore()
+    now = 1_000_000.0
     take_list(book, 1, (listed("a", state="Empty"),), [1])
     for minute in range(15):
         monkeypatch.setattr(time, "time", lambda at=now + 60 * minute: at)
@@ -196,7 +197,8 @@ def test_first_unread_record_is_fetched_once_during_a_consumer_stall() -> None:
 
 
 def test_time_lag_is_interpolated_from_earlier_end_offsets_without_fetching_a_record() -> None:
-    book, now = GroupStore(), time.monotonic()
+    book = GroupStore()
+    now = time.monotonic()
     for end, at in ((100, now - 10), (200, now - 5), (300, now)):
         store_group(book, "g", None, {("t", 0): Committed(150)})
         store_end_offsets(book, "g", {("t", 0): (end, at)})
@@ -264,9 +266,11 @@ def test_offset_cache_stays_bounded_while_topics_are_created_and_deleted() -> No
 
 
 def test_group_store_keeps_no_state_for_removed_groups_and_coordinators() -> None:
-    book, now = GroupStore(), time.monotonic()
+    book = GroupStore()
+    now = time.monotonic()
     for number in range(3_000):
-        name, broker = f"g-{number}", number // 10
+        name = f"g-{number}"
+        broker = number // 10
         take_list(book, broker, (listed(name, broker),), [broker], now + 10 * number)
         store_group(book, name, None, {("t", number): Committed(1)})
         store_end_offsets(book, name, {("t", number): (5, float(number))})
@@ -303,7 +307,8 @@ def test_time_lag_includes_the_time_that_the_host_was_asleep(monkeypatch: pytest
     clocks = [1_000.0, 1_700_000_000.0]
     monkeypatch.setattr(time, "monotonic", lambda: clocks[0])
     monkeypatch.setattr(time, "time", lambda: clocks[1])
-    book, place = GroupStore(), PartitionOffset("t", 0, 5)
+    book = GroupStore()
+    place = PartitionOffset("t", 0, 5)
 
     def poll(passed_s: float, slept_s: float = 0.0, end: int = 10) -> float | None:
         clocks[0], clocks[1] = clocks[0] + passed_s, clocks[1] + passed_s + slept_s
@@ -333,7 +338,8 @@ def test_search_for_a_topics_consumers_keeps_the_groups_of_a_dead_coordinator_un
 
 
 async def test_group_store_publishes_a_burst_of_updates_in_a_few_batches() -> None:
-    book, seen = GroupStore(), []
+    book = GroupStore()
+    seen = []
 
     def poll(number: int) -> Steps[None]:
         yield
@@ -367,7 +373,8 @@ async def test_group_store_accepts_updates_after_a_queued_update_is_cancelled() 
 
 @pytest.mark.parametrize(("first_record", "lost"), [(6, 0), (5, 1)], ids=["marker", "record"])
 def test_expired_transaction_marker_does_not_count_as_a_lost_record(first_record: int, lost: int) -> None:
-    book, key = GroupStore(), ("t", 0)
+    book = GroupStore()
+    key = ("t", 0)
     store_group(book, "g", None, {key: Committed(5)})
     store_end_offsets(book, "g", {key: (6, time.monotonic())})
     (place,) = offsets_to_fetch(book, ["g"])

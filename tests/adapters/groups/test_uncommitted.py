@@ -38,7 +38,8 @@ def test_only_uncommitted_partitions_that_may_hold_records_qualify_the_lag(seed:
     kinds = ["consumed", *random.Random(seed).choices([*RANGES, "offline"], k=3)]
     states = {("orders", index): kind for index, kind in enumerate(kinds)}
     offsets = {key: Committed(10) for key, kind in states.items() if kind == "consumed"}
-    store, report = GroupStore(), GroupReport(GroupDescription("g", "Empty", (), ""), offsets)
+    store = GroupStore()
+    report = GroupReport(GroupDescription("g", "Empty", (), ""), offsets)
     run_steps_sync(store.groups_in_steps({"g": report}, time.time(), topics=SNAPSHOT.topics))
     ranges = {key: RANGES[states[key]] for key in keys_of(store, "g") if states[key] in RANGES}
     # The poller reads a log start only where one of these offsets is before the end.
@@ -75,7 +76,8 @@ def test_off_screen_group_is_stuck_if_records_arrive_in_an_assigned_partition_th
     clock = Clock()
     for module in (lag, store_module):
         monkeypatch.setattr(module, "time", clock)
-    store, offsets = GroupStore(), {("orders", 0): Committed(10)} if has_offset else {}
+    store = GroupStore()
+    offsets = {("orders", 0): Committed(10)} if has_offset else {}
     seen = GroupDescription("g", "Stable", (Member("m", None, "c", "h", {"orders": assigned}),), "range")
     take_list(store, 1, (GroupListing("g", 1, GroupType.CLASSIC, "consumer", "Stable"),), [1])
     for at in range(0, 420, 20):

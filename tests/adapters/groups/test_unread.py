@@ -129,7 +129,8 @@ async def test_transaction_marker_does_not_count_as_an_unread_record() -> None:
 
 async def test_records_of_an_aborted_transaction_do_not_count_as_unread() -> None:
     """Otherwise a group that has consumed everything else would look stuck forever."""
-    aborted, marker = batch_at(0, 100, 100, attributes=TRANSACTIONAL), batch_at(2, 5, attributes=CONTROL)
+    aborted = batch_at(0, 100, 100, attributes=TRANSACTIONAL)
+    marker = batch_at(2, 5, attributes=CONTROL)
     leader = Leader({0: [aborted, marker], 1: [aborted, marker, batch_at(3, 200)]})
     leader.aborted = [{"producer_id": -1, "first_offset": 0}]
     assert await times(leader, (0, 0), (1, 0)) == {(0, 0): None, (1, 0): 200}
@@ -150,11 +151,13 @@ async def test_search_for_an_unread_record_skips_a_huge_aborted_transaction_over
     log = [batch_at(n, 100, size=600_000, attributes=TRANSACTIONAL) for n in range(40)]
     leader = Leader({0: [*log, batch_at(40, 5, attributes=CONTROL), batch_at(41, 200)]})
     leader.aborted = [{"producer_id": -1, "first_offset": 0}]
-    place, request_count = PartitionOffset("t", 0, 0), 0
+    place = PartitionOffset("t", 0, 0)
+    request_count = 0
     for _ in range(5):
         (record,) = (await read_first_records(leader.client, TOPICS, [place])).values()
         assert len(leader.fetch_requests) - request_count <= 20
-        request_count, place = len(leader.fetch_requests), place._replace(offset=record.offset)
+        request_count = len(leader.fetch_requests)
+        place = place._replace(offset=record.offset)
         if record.written_ms is not None:
             break
     assert (record.offset, record.written_ms) == (41, 200)

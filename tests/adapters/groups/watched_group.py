@@ -85,19 +85,24 @@ class WatchedGroup:
         self._rebalances_from = rebalances_from
         self._old_offsets = {OLD_KEY: Committed(0)} if has_old_topic else {}
         self._ahead_s = ahead_s
-        self._has_log, self._log_s, self._turns = has_log, log_s, CommitPatternQueue()
+        self._has_log = has_log
+        self._log_s = log_s
+        self._turns = CommitPatternQueue()
         self.logs_read = 0
         self.clock = Clock()
         patch.setattr(book_module, "time", self.clock)
         patch.setattr(lag_module, "time", self.clock)
         self._begins = self.clock.now
-        self._reads, self._members, self._starts = reads, members, starts
+        self._reads = reads
+        self._members = members
+        self._starts = starts
         self._book = GroupStore()
         self._rules = GroupProblems()
 
     def watch(self, until: float, first: float = 0.0) -> Iterator[tuple[float, list[Problem]]]:
         """Yield the problems after each poll."""
-        at, is_late = first, False
+        at = first
+        is_late = False
         while at <= until:
             yield at, self._poll(at, is_close=is_late)
             is_late = may_be_stuck(self.detail)
@@ -120,7 +125,8 @@ class WatchedGroup:
         members = tuple(Member(name, None, "c", "h", {KEY[0]: (KEY[1],)}) for name in self._members(at))
         state = "Stable" if members else "Empty"
         if members and at >= self._rebalances_from:
-            state, members = "PreparingRebalance", tuple(replace(each, assigned={}) for each in members)
+            state = "PreparingRebalance"
+            members = tuple(replace(each, assigned={}) for each in members)
         book = self._book
         take_list(book, 1, (GroupListing("g", 1, GroupType.CLASSIC, "consumer", state),), [1])
         seen = GroupDescription("g", state, members, "range") if is_close else None

@@ -121,10 +121,8 @@ def test_nothing_follows_a_redirect_to_another_server(location):
 def test_redirect_may_lead_to_https_on_the_same_host_but_not_back(monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", str(CERTIFICATES / "authority.pem"))
     with serving() as plain, serving(server_tls()) as secure:
-        plain_url, secure_url = (
-            f"http://localhost:{plain.server_port}",
-            f"https://localhost:{secure.server_port}",
-        )
+        plain_url = f"http://localhost:{plain.server_port}"
+        secure_url = f"https://localhost:{secure.server_port}"
         plain.errors["/up"] = (301, {"Location": f"{secure_url}/a"}, b"")
         secure.errors["/down"] = (301, {"Location": f"{plain_url}/a"}, b"")
         assert HttpClient(WebAddress(plain_url), 20).request("/up") == b"[1]"

@@ -21,7 +21,8 @@ _TABLE: Final = build_table(Partition(index, index + 1, 0, (1, 2, 3), (1, 2, 3),
 
 
 def responses(times: Iterable[float], period_s: float = 2.0) -> ResponseTimes | None:
-    log, now = ResponseLog(), 0.0
+    log = ResponseLog()
+    now = 0.0
     for ms in times:
         log.add(Probe(ms), now := now + period_s + ms / 1000)
     return log.summarise(now, period_s)

@@ -18,7 +18,8 @@ def recorded(name: str) -> BrokerCounters:
 
 
 def reading(count: int, sum_ms: int, *more: str) -> BrokerCounters:
-    name, labels = "kafka_network_requestmetrics_totaltimems", '{request="Produce"}'
+    name = "kafka_network_requestmetrics_totaltimems"
+    labels = '{request="Produce"}'
     return parse_prometheus([f"{name}_count{labels} {count}", f"{name}_sum{labels} {sum_ms}", *more])
 
 

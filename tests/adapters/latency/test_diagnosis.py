@@ -81,7 +81,9 @@ def test_measured_response_delay_is_high_even_if_long_stalls_are_rare() -> None:
 
 
 def test_slow_broker_warning_ignores_brief_slowdowns_and_brief_recoveries() -> None:
-    tracker, slow, fast = SlowBrokerTracker(), diagnosed(FAST, STALLING), diagnosed(FAST, FAST)
+    tracker = SlowBrokerTracker()
+    slow = diagnosed(FAST, STALLING)
+    fast = diagnosed(FAST, FAST)
     steps = {0: slow, 58: fast, 60: slow, 119: slow, 120: slow, 125: fast, 130: slow, 150: fast}
     warnings = [tracker.update(verdicts, clock, 1_000 + clock) for clock, verdicts in steps.items()]
     assert warnings == [()] * 4 + [(SlowBroker(2, 1_060, Cause.STALLS),)] * 3 + [()]

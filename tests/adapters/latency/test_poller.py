@@ -24,7 +24,9 @@ class Simulation:
     """A poller of two brokers on a simulated clock. Broker 1 is always fast."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.clock, self.epoch, self.gc_s = 0.0, time.time(), 0.0
+        self.clock = 0.0
+        self.epoch = time.time()
+        self.gc_s = 0.0
         clocks = SimpleNamespace(monotonic=lambda: self.clock, time=lambda: self.epoch + self.clock)
         for module in (poller, sleep):
             monkeypatch.setattr(module, "time", clocks)

@@ -34,7 +34,8 @@ class Cluster(SimulatedCluster, StateListener):
         self.states: list[ClusterState] = []
         self.probes: defaultdict[int, list[float]] = defaultdict(list)
         self._serving: defaultdict[int, list[Any]] = defaultdict(list)
-        self._monkeypatch, self._ping = monkeypatch, liveness.ping
+        self._monkeypatch = monkeypatch
+        self._ping = liveness.ping
         handlers = {ApiKey.DESCRIBE_CLUSTER: self._describe, ApiKey.LIST_TRANSACTIONS: lambda *_: {}}
         monkeypatch.setattr(simulated_cluster, "BROKERS", self.ids)
         monkeypatch.setattr(simulated_cluster, "_HANDLERS", {**simulated_cluster._HANDLERS, **handlers})

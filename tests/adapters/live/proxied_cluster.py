@@ -71,7 +71,8 @@ class Proxied(Cluster):
 
     def status(self, capfd: pytest.CaptureFixture[str], *, as_json: bool = True) -> tuple[int, Any]:
         work = _run_status(self.target, as_json=as_json, limit=None, watch_s=None)
-        code, output = self.run(work, self._monkeypatch)[0], capfd.readouterr().out
+        code = self.run(work, self._monkeypatch)[0]
+        output = capfd.readouterr().out
         return code, json.loads(output) if as_json else output
 
     def doctor(self) -> tuple[int, list[str]]:

@@ -114,7 +114,8 @@ def test_response_on_an_open_connection_ends_a_silence_at_a_connection_limit(clu
 
 def test_kill_is_flagged_at_once_although_idle_timeouts_have_slowed_the_probes(cluster: Proxied) -> None:
     async def scenario() -> None:
-        network, address = cluster.poll_state.pool.network, Address(HOST, 2)
+        network = cluster.poll_state.pool.network
+        address = Address(HOST, 2)
         for _ in range(20):
             network.report_failure(address, 10.0)
             await asyncio.sleep(1)
@@ -201,7 +202,8 @@ def test_rejoin_replaces_only_older_connections_and_never_resends_a_change(clust
         link = pool.link(2, Lane.ADMIN, timeout_s=5)
         change = asyncio.create_task(link.request(ApiKey.DELETE_TOPICS, 1, b"", is_flexible=False))
         await asyncio.sleep(1)
-        rejoined_at, new = time.monotonic(), await connection_of(Lane.TAIL)
+        rejoined_at = time.monotonic()
+        new = await connection_of(Lane.TAIL)
         pool.renew_connections(2, opened_before=rejoined_at)
 
         assert await connection_of(Lane.FETCH) is not old

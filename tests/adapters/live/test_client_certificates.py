@@ -59,7 +59,8 @@ def test_certificate_that_every_broker_rejects_without_an_alert_blames_none(clus
 def test_broker_whose_alert_is_sometimes_lost_is_not_blamed(
     cluster: Proxied, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    ping, kinds = liveness.ping, cycle([FailureKind.CLIENT_CERTIFICATE, *[FailureKind.OTHER] * 5])
+    ping = liveness.ping
+    kinds = cycle([FailureKind.CLIENT_CERTIFICATE, *[FailureKind.OTHER] * 5])
 
     async def reject(link: Any) -> float:
         if link.address.port == 2:

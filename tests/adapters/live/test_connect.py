@@ -98,8 +98,10 @@ async def test_a_broker_unregistered_by_ktui_is_not_shown_as_missing(tmp_path: P
     reducer = cluster.pictures.reducer
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(9)])])
     assert [each.id for each in reducer.apply([BrokersChanged(stamp(), [broker(1)])]).brokers] == [1, 9]
-    operator, admin = cluster.operator, FakeAdmin()
-    operator.admin, operator._audit = admin, AuditLog(tmp_path / "audit")
+    operator = cluster.operator
+    admin = FakeAdmin()
+    operator._audit = AuditLog(tmp_path / "audit")
+    operator.admin = admin
     EXAMPLES["unregister-broker"].prepare(admin)
     plan = await operator.plan(UnregisterBroker(9))
     await operator.apply(plan, typed="9")

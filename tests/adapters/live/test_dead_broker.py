@@ -19,7 +19,8 @@ from tests.support.outages.incident import contradictions, is_shown_up
 @pytest.mark.thorough_except("3")
 @pytest.mark.parametrize("count", [3, 30])
 def test_killed_broker_is_flagged_within_two_seconds(monkeypatch: pytest.MonkeyPatch, count: int) -> None:
-    cluster, chance = Cluster(monkeypatch, count), random.Random(count)
+    cluster = Cluster(monkeypatch, count)
+    chance = random.Random(count)
 
     async def scenario() -> None:
         await asyncio.sleep(70)  # Polling has slowed down, and unused connections are closed.

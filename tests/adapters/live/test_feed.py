@@ -34,7 +34,8 @@ async def refuse(cluster: LiveCluster) -> str:
 
 
 def test_task_submitted_to_the_cluster_monitor_runs_only_after_the_monitor_starts(feed: Feed) -> None:
-    succeeding, failing = feed.submit(name_of), feed.submit(refuse)
+    succeeding = feed.submit(name_of)
+    failing = feed.submit(refuse)
     assert not succeeding.done()
     feed.start(lambda snapshot: None)
     assert succeeding.result(20) == closed_port()

@@ -115,7 +115,8 @@ class IdleConsole:
 def test_idle_console_sends_only_the_listed_requests(
     monkeypatch: pytest.MonkeyPatch, mode: Mode, minutes: int
 ) -> None:
-    console, allowed = IdleConsole(monkeypatch, mode), ALLOWED_PER_MINUTE[mode]
+    console = IdleConsole(monkeypatch, mode)
+    allowed = ALLOWED_PER_MINUTE[mode]
 
     async def scenario() -> None:
         assert console.brokers.counts().keys() <= {*allowed, *ALSO_AT_THE_START}

@@ -26,10 +26,8 @@ pytestmark = pytest.mark.thorough
 
 def load(log):
     """Return the image of a metadata log, and the events that describe its cluster."""
-    image, stamp = (
-        MetadataImage(defaults=TopicSettings(1, 604_800_000, -1, "delete")),
-        Stamp(SourceName.METADATA_LOG, 1.0),
-    )
+    image = MetadataImage(defaults=TopicSettings(1, 604_800_000, -1, "delete"))
+    stamp = Stamp(SourceName.METADATA_LOG, 1.0)
     for batch in iter_log_batches(b"".join(log.state())):
         run_steps_sync(image.load_batch(batch))
     return image, [
@@ -39,7 +37,8 @@ def load(log):
 
 
 def test_broker_failure_that_spans_several_log_batches_is_one_event_group():
-    log, reducer = LogStorm(1_200, 100), TimelineReducer()
+    log = LogStorm(1_200, 100)
+    reducer = TimelineReducer()
     image, events = load(log)
     reducer.apply(events)
     assert reducer.snapshot.topics.partition_count == 120_000

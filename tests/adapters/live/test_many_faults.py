@@ -18,10 +18,8 @@ def test_memory_stays_bounded_while_brokers_repeatedly_fail_and_recover() -> Non
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=LIMIT_BYTES)
     for number in range(UNTIL_FULL):
         cluster.fault(number)
-    full, event_groups = (
-        retained_bytes(cluster.scripted.reducer, cluster.rates),
-        len(cluster.picture.timeline.stories),
-    )
+    full = retained_bytes(cluster.scripted.reducer, cluster.rates)
+    event_groups = len(cluster.picture.timeline.stories)
     for number in range(UNTIL_FULL):
         cluster.fault(number)
     assert retained_bytes(cluster.scripted.reducer, cluster.rates) < 1.05 * full

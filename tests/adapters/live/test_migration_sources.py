@@ -23,13 +23,16 @@ from tests.support.broker_faults import cluster
 async def test_broker_named_in_metadata_is_the_controller_only_if_kraft_has_not_taken_over(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    (polled, _), reducer = state(Mode.ZOOKEEPER), SnapshotReducer()
-    polled.sink, polled.is_migration_enabled = reducer.apply, True
+    polled, _ = state(Mode.ZOOKEEPER)
+    reducer = SnapshotReducer()
+    polled.sink = reducer.apply
+    polled.is_migration_enabled = True
     monkeypatch.setattr(controller, "fetch_metadata", AsyncMock(return_value=b"unchanged"))
     monkeypatch.setattr(controller, "MetadataDecoder", Mock())
     decoded = SimpleNamespace(header=SimpleNamespace(controller_id=2))
     monkeypatch.setattr(controller, "run_steps", AsyncMock(return_value=decoded))
-    poller, seen = controller.ControllerPoller(polled), []
+    poller = controller.ControllerPoller(polled)
+    seen = []
 
     for znode in (ControllerNode(2), ControllerNode(3000, 1), None, ControllerNode(2)):
         poller._read_znode = AsyncMock(return_value=znode)
@@ -70,8 +73,10 @@ def test_migration_ends_even_if_zookeeper_was_lost_before_the_last_broker_moved(
 async def test_lost_zookeeper_hides_the_controller_without_advice_to_pass_it_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    (polled, _), reducer = state(Mode.ZOOKEEPER), SnapshotReducer()
-    polled.sink, polled.is_migration_enabled = reducer.apply, True
+    polled, _ = state(Mode.ZOOKEEPER)
+    reducer = SnapshotReducer()
+    polled.sink = reducer.apply
+    polled.is_migration_enabled = True
     polled.target = replace(polled.target, zookeeper="127.0.0.1:1")
     monkeypatch.setattr(controller.ControllerPoller, "_poll_metadata", AsyncMock())
     reducer.apply([

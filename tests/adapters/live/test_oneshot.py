@@ -137,7 +137,8 @@ async def test_partial_snapshot_lists_the_data_that_was_still_missing_at_the_tim
         pool=BrokerPool(()),
         target=target,
     )
-    cluster.close, cluster.last_error = _nothing, lambda: None
+    cluster.close = _nothing
+    cluster.last_error = lambda: None
     opened = open_fake_cluster(cluster)
     opened._publisher.is_held = lambda: is_held
     try:
@@ -162,7 +163,8 @@ async def test_snapshot_is_partial_if_a_stale_view_could_not_be_replaced(failing
     target = ConnectionConfig(timeout_s=PATIENCE_S)
     polling: Any = PollSource(target, pool, pool)
     polling._pollers = [polling.brokers, polling.topics]
-    polling.first_round, polling.last_error = _nothing, lambda: None
+    polling.first_round = _nothing
+    polling.last_error = lambda: None
     for name in ("brokers", "topics"):
         getattr(polling, name).poll = AsyncMock(
             side_effect=NoResponseError("closed") if name == failing else None
@@ -175,7 +177,8 @@ async def test_snapshot_is_partial_if_a_stale_view_could_not_be_replaced(failing
         pool=BrokerPool(()),
         target=target,
     )
-    cluster.close, cluster.last_error = _nothing, lambda: None
+    cluster.close = _nothing
+    cluster.last_error = lambda: None
     opened = open_fake_cluster(cluster)
     running = [asyncio.create_task(Poller.run(poller)) for poller in polling._pollers]
     try:

@@ -178,7 +178,8 @@ def test_preexisting_under_min_isr_problem_has_no_start_time() -> None:
 
 def test_quorum_leader_overrides_the_controller_in_the_metadata_response() -> None:
     reducer = loaded()
-    quorum, metadata = Controller(101, 7, "quorum"), Controller(2, None, "metadata")
+    quorum = Controller(101, 7, "quorum")
+    metadata = Controller(2, None, "metadata")
     reducer.apply([ControllerChanged(stamp(), metadata)])
     assert reducer.snapshot.controller == replace(metadata, endpoint="host2:9092")
     reducer.apply([ControllerChanged(stamp(200), quorum)])

@@ -23,7 +23,8 @@ from tests.support.virtual_time import seconds_until
 T = TypeVar("T")
 
 NAMES: Final = [f"topic-{number:02}" for number in range(30)]
-VISIBLE, HIDDEN = NAMES[0], NAMES[-1]
+VISIBLE = NAMES[0]
+HIDDEN = NAMES[-1]
 """The first twenty topics keep their partitions' history and are all on broker 1. The others are spread."""
 SETTLED_S: Final = rest.REST_AFTER_S + 10
 
@@ -39,7 +40,8 @@ class Console:
         self.committed = 0
         self.fenced: set[int] = set()
         self.requested = Counter[tuple[ApiKey, str]]()
-        self._monkeypatch, self._rests = monkeypatch, rests
+        self._monkeypatch = monkeypatch
+        self._rests = rests
         leaders = {name: (1 if number < 20 else BROKERS[number % 3],) for number, name in enumerate(NAMES)}
         self.brokers.topics = leaders
         monkeypatch.setattr(topics, "_RESTING_BYTES_PER_S", 100)
@@ -200,7 +202,8 @@ def test_empty_group_is_polled_less_often_while_there_are_no_new_records_or_comm
     monkeypatch: pytest.MonkeyPatch, change: str, polls: int
 ) -> None:
     console = Console(monkeypatch)
-    console.with_groups, console.end_offsets[HIDDEN] = True, 100
+    console.with_groups = True
+    console.end_offsets[HIDDEN] = 100
 
     async def pass_minute() -> None:
         for _ in range(6):
@@ -224,7 +227,8 @@ def test_idle_group_is_polled_at_least_about_once_a_minute(
     monkeypatch: pytest.MonkeyPatch, cycle_s: float
 ) -> None:
     console = Console(monkeypatch)
-    console.with_groups, console.end_offsets[HIDDEN] = True, 100
+    console.with_groups = True
+    console.end_offsets[HIDDEN] = 100
 
     async def until_next_poll() -> float:
         console.requested.clear()

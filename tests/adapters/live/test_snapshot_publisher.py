@@ -20,7 +20,8 @@ from tests.adapters.cluster.histories import history, snapshot_content
 async def test_cli_and_console_build_equivalent_snapshots_from_the_same_events(
     seed: int,
 ) -> None:
-    maker, reducer = SnapshotPublisher(), TimelineReducer()
+    maker = SnapshotPublisher()
+    reducer = TimelineReducer()
     for batch in history(seed):
         maker(batch)
         maker.flush()

@@ -75,7 +75,8 @@ class BlockingReducer:
     """A reducer that blocks until the test releases it."""
 
     def __init__(self, sink: StatePublisher) -> None:
-        self.begun, self.may_end = threading.Event(), threading.Event()
+        self.begun = threading.Event()
+        self.may_end = threading.Event()
         self.threads: list[str] = []
         self._apply = sink.reducer.apply
         sink.reducer.apply = self.apply  # type: ignore[method-assign]
@@ -183,7 +184,8 @@ def test_failed_resync_of_the_cluster_state_is_retried_with_backoff(
     """A full resync of a large cluster transfers many megabytes."""
 
     async def an_hour() -> int:
-        sink, calls = StatePublisher(is_beside=True), list[float]()
+        sink = StatePublisher(is_beside=True)
+        calls = list[float]()
 
         def fail(events: Sequence[ClusterEvent]) -> ClusterSnapshot:
             raise ZeroDivisionError("a bug")
@@ -261,10 +263,12 @@ class Notes:
 
 async def test_listeners_get_every_rate_update_even_if_the_updates_are_published_as_one_state() -> None:
     states: list[ClusterState] = []
-    reported, notes = asyncio.Event(), Notes()
+    reported = asyncio.Event()
+    notes = Notes()
     sink = StatePublisher(lambda cluster_state: (states.append(cluster_state), reported.set())[0])
     sink.listen(notes)
-    older, newer = replace(EMPTY_RATES, revision=1), replace(EMPTY_RATES, revision=2)
+    older = replace(EMPTY_RATES, revision=1)
+    newer = replace(EMPTY_RATES, revision=2)
     sink.take_rates(older)
     sink([BrokersChanged(stamp(), [broker(1)])])
     sink.take_rates(newer)

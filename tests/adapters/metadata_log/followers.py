@@ -27,7 +27,8 @@ class Following:
     def __init__(self, quorum: Quorum) -> None:
         made, _ = poll_state(bootstrap_controllers=ADDRESSES)
         made.pool.security = PLAINTEXT  # type: ignore[misc]
-        self.quorum, self.poll_state = quorum, made
+        self.quorum = quorum
+        self.poll_state = made
         self.events: list[ClusterEvent] = []
         self.follower = LogFollower(
             made, QuorumLeaderClient(cast(BrokerPool, quorum), ControllerDirectory(made))

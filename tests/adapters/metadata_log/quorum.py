@@ -14,8 +14,12 @@ from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.support.clusters.stubs import StubLink, StubPool
 
-FETCH, FETCH_SNAPSHOT = 1, 59
-LEADER_EPOCH_OLD, NOT_LEADER, OTHER_CLUSTER, INVALID_REQUEST = 74, 6, 104, 42
+FETCH = 1
+FETCH_SNAPSHOT = 59
+LEADER_EPOCH_OLD = 74
+NOT_LEADER = 6
+OTHER_CLUSTER = 104
+INVALID_REQUEST = 42
 
 
 @dataclass

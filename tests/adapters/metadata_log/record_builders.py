@@ -6,7 +6,8 @@ from typing import Any
 
 from tests.adapters.metadata_log.reference_log import Record
 
-ORDERS, OTHER = b"o" * 16, b"p" * 16
+ORDERS = b"o" * 16
+OTHER = b"p" * 16
 
 
 def topic(name: str = "orders", topic_id: bytes = ORDERS) -> Record:

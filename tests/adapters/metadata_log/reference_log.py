@@ -173,7 +173,8 @@ def batch_bytes(
     )
     attributes = 0x20 if keys else 0
     if packed is not None:
-        attributes, records = attributes | packed[0], packed[1]
+        attributes = attributes | packed[0]
+        records = packed[1]
     checked = (
         struct.pack(">hiqqqhii", attributes, len(values) - 1, at_ms, at_ms, -1, -1, -1, len(values)) + records
     )
@@ -255,7 +256,8 @@ def read_value(data: bytes) -> Record:
     reader = ReferenceReader(data)
     if reader.uvarint() != 1:
         raise SchemaMismatch
-    kind, version = reader.uvarint(), reader.uvarint()
+    kind = reader.uvarint()
+    version = reader.uvarint()
     if kind not in SCHEMAS or version > SCHEMAS[kind][0]:
         raise SchemaMismatch
     fields = [field for field in SCHEMAS[kind][1] if field.since <= version]

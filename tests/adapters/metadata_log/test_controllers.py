@@ -14,7 +14,9 @@ from ktui.adapters.polling.configured_controllers import ConfiguredControllers
 from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import state as poll_state
 
-HUNG, LEADER, BROKER = Address("c", 101), Address("c", 102), Address("b", 1)
+HUNG = Address("c", 101)
+LEADER = Address("c", 102)
+BROKER = Address("b", 1)
 
 
 async def no_response(*_: object) -> None:

@@ -52,7 +52,9 @@ SNAPSHOT: Final = snapshot_of(5)
 
 def damaged(batches: Sequence[bytes], index: int) -> Iterator[tuple[str, bytes]]:
     """Yield the file with each bit of one header flipped, and with blocks of that batch zeroed or cut off."""
-    data, start, rng = b"".join(batches), sum(map(len, batches[:index])), random.Random(index)
+    data = b"".join(batches)
+    start = sum(map(len, batches[:index]))
+    rng = random.Random(index)
     end = start + len(batches[index])
     for bit in sweep(range(8 * HEADER_BYTES), one_in=8, seed=index):
         at = start + bit // 8
@@ -192,7 +194,8 @@ async def test_damage_while_following_falls_back_to_polling(
     byte: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("ktui.adapters.metadata_log.source.FALLBACK_AFTER_S", 0.1)
-    quorum, batch = Quorum(), bytearray(LOG[1])
+    quorum = Quorum()
+    batch = bytearray(LOG[1])
     batch[byte] ^= 1
     quorum.append(LOG[0], 2)
     async with running(quorum) as source:

@@ -65,7 +65,10 @@ async def test_uncommitted_metadata_records_are_discarded_if_the_new_quorum_lead
     quorum.append(batch_of([topic("lost", b"l" * 16)], 3), 1, is_committed=False)
     await following.follow()
     quorum.log.pop()
-    quorum.end, quorum.leader, quorum.epoch, quorum.diverging = 3, 102, 2, (3, 1)
+    quorum.end = 3
+    quorum.leader = 102
+    quorum.epoch = 2
+    quorum.diverging = (3, 1)
     await following.follow()
     quorum.append(batch_of([topic("kept", b"k" * 16)], 3, epoch=2), 1)
     events = await following.follow()
@@ -77,7 +80,8 @@ async def test_uncommitted_metadata_records_are_discarded_if_the_new_quorum_lead
 async def test_new_quorum_leader_is_found_after_the_old_leader_goes_down() -> None:
     following = Following(sample_log_batches())
     await following.load()
-    following.quorum.leader, following.quorum.epoch = 103, 5
+    following.quorum.leader = 103
+    following.quorum.epoch = 5
     following.quorum.down.add(101)
     (event,) = events_of_type(await following.follow(), ControllerChanged)
     assert (event.controller.id, event.controller.epoch, event.controller.endpoint) == (103, 5, "quorum:3")
@@ -97,7 +101,8 @@ async def test_leader_of_a_recreated_quorum_is_accepted_despite_its_lower_epoch(
         following.quorum.down = set()
     else:
         following.poll_state.cluster_id = "new"
-    following.quorum.leader, following.quorum.epoch = 102, 1
+    following.quorum.leader = 102
+    following.quorum.epoch = 1
     (event,) = events_of_type(await following.follow(), ControllerChanged)
     assert (event.controller.id, event.controller.epoch) == (102, 1)
 
@@ -105,7 +110,8 @@ async def test_leader_of_a_recreated_quorum_is_accepted_despite_its_lower_epoch(
 async def test_metadata_log_follower_skips_an_address_taken_over_by_another_cluster() -> None:
     following = Following(sample_log_batches())
     await following.load()
-    following.quorum.leader, following.quorum.epoch = 102, 2
+    following.quorum.leader = 102
+    following.quorum.epoch = 2
     following.quorum.strangers.add(101)
     (event,) = events_of_type(await following.follow(), ControllerChanged)
     assert event.controller.endpoint == "quorum:2"
@@ -139,7 +145,9 @@ async def test_metadata_log_reader_loads_a_snapshot_after_falling_behind_the_log
     quorum = following.quorum
     records = [topic(), partition(0, isr=[1]), partition(1), topic("new", b"n" * 16)]
     quorum.snapshot = (900, 1, EMPTY + batch_of(records) + END)
-    quorum.log, quorum.end, quorum.high_watermark = [], 900, 900
+    quorum.log = []
+    quorum.end = 900
+    quorum.high_watermark = 900
     events = await following.follow()
     (gap,) = events_of_type(events, Gap)
     assert "from offset 3 to 900 are unknown" in gap.reason
@@ -154,7 +162,9 @@ async def test_metadata_log_is_reloaded_if_it_diverges_from_the_records_already_
     following = Following(sample_log_batches())
     await following.load()
     quorum = following.quorum
-    quorum.log, quorum.end, quorum.high_watermark = [], 0, 0
+    quorum.log = []
+    quorum.end = 0
+    quorum.high_watermark = 0
     quorum.append(batch_of([topic("other", b"z" * 16)], 0), 1)
     quorum.diverging = (1, 1)
     events = await following.follow()
@@ -215,7 +225,8 @@ async def test_unknown_metadata_records_are_skipped() -> None:
 async def test_metadata_log_is_resumed_without_a_reload_after_all_controllers_were_unreachable() -> None:
     following = Following(sample_log_batches())
     await following.load()
-    image, following.quorum.down = following.follower.image, {101, 102, 103}
+    image = following.follower.image
+    following.quorum.down = {101, 102, 103}
     with pytest.raises(ConnectError):
         await following.follow()
     following.quorum.down = set()

@@ -63,7 +63,10 @@ def changes(rng: random.Random, size: int, *, in_order: bool) -> list[Record]:
 @pytest.mark.parametrize("in_order", [True, False])
 def test_batched_changes_give_the_same_partition_tables_as_single_changes(in_order: bool) -> None:
     rng = random.Random(3)
-    bulk, single, with_steps, without = MetadataImage(), MetadataImage(), SourceTopics(), SourceTopics()
+    bulk = MetadataImage()
+    single = MetadataImage()
+    with_steps = SourceTopics()
+    without = SourceTopics()
     known = 0
     for records in (
         list(initial_records()),
@@ -90,7 +93,8 @@ def test_batched_changes_give_the_same_partition_tables_as_single_changes(in_ord
 def test_initial_load_and_live_following_of_the_metadata_log_give_the_same_partitions() -> None:
     rng = random.Random(4)
     batches = [list(initial_records()), *(changes(rng, 700, in_order=False) for _ in range(3))]
-    loaded, followed = MetadataImage(), MetadataImage()
+    loaded = MetadataImage()
+    followed = MetadataImage()
     for records in batches:
         run_steps_sync(loaded.load_batch(next(iter_log_batches(batch_of(records)))))
         apply_records(followed, records)

@@ -97,7 +97,8 @@ async def test_missing_quorum_leader_is_reported_only_after_a_grace_period(monke
         monkeypatch.setattr(source_module, "FALLBACK_AFTER_S", 0.0)
         await until(lambda: "has no leader" in (made.fault() or ""))
         seen = len(made.events)
-        quorum.leader, quorum.epoch = 102, 2
+        quorum.leader = 102
+        quorum.epoch = 2
         await until(lambda: made.fault() is None)
         again = [e for e in made.events[seen:] if isinstance(e, TopicsReplaced) and e.is_complete]
         assert [list(event.topics) for event in again] == [[]], "what was held is told to be whole again"
@@ -192,7 +193,8 @@ async def test_topics_without_config_overrides_use_the_static_broker_defaults() 
 async def test_broker_defaults_received_while_the_metadata_log_loads_are_applied_to_topics() -> None:
     quorum = sample_log_batches()
     made = Running(quorum)
-    fresh, defaults = made.source._follower._create_image, TopicSettings(min_isr=2, cleanup_policy="delete")
+    fresh = made.source._follower._create_image
+    defaults = TopicSettings(min_isr=2, cleanup_policy="delete")
 
     def create_image_then_set_defaults() -> MetadataImage:
         image = fresh()

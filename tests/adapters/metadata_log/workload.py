@@ -46,10 +46,12 @@ class Workload:
     def topic(self, partitions: int | None = None) -> list[Record]:
         """Return the records of a new topic, which usually has a simple layout."""
         rng = self.rng
-        topic, count = rng.randbytes(16), partitions or rng.choice((1, 3, 20, 70, 150))
+        topic = rng.randbytes(16)
+        count = partitions or rng.choice((1, 3, 20, 70, 150))
         self._topics[topic] = count
         self._number += 1
-        size, version = rng.choice((1, 3, 3, 3)), rng.choice((0, 1, 2))
+        size = rng.choice((1, 3, 3, 3))
+        version = rng.choice((0, 1, 2))
         order = list(range(count))
         if rng.random() < 0.1:
             rng.shuffle(order)
@@ -70,7 +72,8 @@ class Workload:
             fields["isr"] = isr[1:]
             fields["leader"] = isr[1] if isr[1:] else -1
         elif oddity < 0.03:
-            fields["adding"], fields["isr"] = [replicas[0]], isr[1:]
+            fields["adding"] = [replicas[0]]
+            fields["isr"] = isr[1:]
         elif oddity < 0.04:
             fields["recovery"] = 1
         elif oddity < 0.05:
@@ -88,7 +91,8 @@ class Workload:
 
     def storm(self) -> list[Record]:
         """Return the records of a broker failure: many similar changes, mixed with a few others."""
-        rng, records = self.rng, []
+        rng = self.rng
+        records = []
         version = rng.choice((0, 1, 2))
         for topic in rng.sample(list(self._topics), min(len(self._topics), 3)):
             for index in range(self._topics[topic]):

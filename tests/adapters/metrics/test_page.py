@@ -69,7 +69,8 @@ def read(one: MetricsPage) -> Mapping[str, float]:
 
 
 def test_partition_metrics_use_kafka_exporter_names() -> None:
-    found, second = read(page()), '{topic="orders",partition="1"}'
+    found = read(page())
+    second = '{topic="orders",partition="1"}'
     assert {series.removesuffix(second): value for series, value in found.items() if second in series} == {
         "kafka_topic_partition_current_offset": 50,
         "kafka_topic_partition_oldest_offset": 0,
@@ -169,7 +170,8 @@ def test_quotes_and_newlines_in_group_names_are_escaped_in_metric_labels() -> No
 
 @pytest.fixture
 def port() -> Iterator[int]:
-    first, second = compress_page(page(), "prod eu"), compress_page(page(BILLING), "test")
+    first = compress_page(page(), "prod eu")
+    second = compress_page(page(BILLING), "test")
     with MetricsServer(Address(HOST, 0), {"prod eu": lambda: first, "test": lambda: second}) as server:
         server.start()
         yield server.server_address[1]
@@ -238,7 +240,8 @@ async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_
 ) -> None:
     monkeypatch.setattr("ktui.adapters.metrics.text._BLOCK_BYTES", block_bytes)
     cluster = make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),)))
-    exporter, details = MetricsExporter(cluster, "c"), {name: replace(BILLING, name=name) for name in "abx"}
+    exporter = MetricsExporter(cluster, "c")
+    details = {name: replace(BILLING, name=name) for name in "abx"}
     state = ClusterState(CLUSTER, groups=view(*map(listed, "abx"), details=details))
     exporter._render_page(state, [RANGES], NOW - 1)
     monkeypatch.delattr("ktui.adapters.metrics.exporter._build_page")
@@ -258,7 +261,8 @@ async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_
         ('group="b"', kraft([ORDERS]), "ax"),
         ('topic="orders"', kraft([replace(ORDERS, is_deleting=True)]), "ax"),
     ):
-        before, lines = lines, served(snapshot, groups)
+        before = lines
+        lines = served(snapshot, groups)
         assert lines == [line for line in before if deleted not in line] != before
 
 
@@ -313,7 +317,8 @@ async def test_topics_and_groups_are_aggregated_separately_and_the_switch_is_log
     monkeypatch.setattr("ktui.adapters.metrics.exporter.MAX_EXPORTED_PARTITIONS", 4)
     details = {name: replace(BILLING, name=name, read_at=math.inf) for name in "abc"[:groups]}
     snapshot = kraft([topic("orders", [partition(index, (1, 2, 3)) for index in range(partitions)])])
-    state, log = ClusterState(snapshot, groups=view(*map(listed, details), details=details)), []
+    state = ClusterState(snapshot, groups=view(*map(listed, details), details=details))
+    log = []
     poller = SimpleNamespace(pace=1, view=state.groups, is_mid_cycle=False)
     cluster = SimpleNamespace(pool=StubPool(), pictures=SimpleNamespace(picture=state), groups=poller)
     exporter = MetricsExporter(cluster, "c", interval_s=0.1, log=log.append)

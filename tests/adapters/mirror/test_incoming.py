@@ -30,7 +30,8 @@ def after(*timestamps: float) -> FlowHeartbeat:
 
 def check(flow: FlowHeartbeat, *ignore: str):
     detector = ProblemDetector()
-    detector.flows, detector.limits = IncomingFlows((flow,)), ProblemLimits(ignore=ignore)
+    detector.flows = IncomingFlows((flow,))
+    detector.limits = ProblemLimits(ignore=ignore)
     view = detector.check(small(), now=NOW)
     found = [problem for problem in view.problems if problem.kind is ProblemKind.MIRROR_STOPPED]
     return [(problem.key, problem.severity) for problem in found], MIRROR_FLOWS in view.not_known
@@ -79,7 +80,10 @@ def test_mirror_flow_health_is_reported_as_unknown_if_the_heartbeats_are_unreada
 def test_alert_for_a_stopped_mirror_flow_resolves_only_if_heartbeats_resume_or_are_deleted(
     later, hidden, is_resolved
 ):
-    detector, tracker, snapshot, changes = ProblemDetector(), AlertTracker("standby"), small(), []
+    detector = ProblemDetector()
+    tracker = AlertTracker("standby")
+    snapshot = small()
+    changes = []
     for second in range(0, 400, 10):
         flows = detector.flows = IncomingFlows((after(-600, -600),) if second < 200 else tuple(later))
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)
@@ -94,7 +98,10 @@ def test_alert_for_a_failed_mirror_task_resolves_only_if_the_task_states_show_it
     status = {"state": "FAILED", "trace": "a.Wrapper: x\n\tat b\nCaused by: c.TooLarge: 2 MB\n\tat d"}
     failure = decode_failure(b"status-task-eu-source-3", json.dumps(status).encode())
     assert failure == ("eu-source", 3, "c.TooLarge: 2 MB")
-    detector, tracker, snapshot, changes = ProblemDetector(), AlertTracker("standby"), small(), []
+    detector = ProblemDetector()
+    tracker = AlertTracker("standby")
+    snapshot = small()
+    changes = []
     for second in range(0, 400, 10):
         flows = detector.flows = IncomingFlows(failures={"eu": (failure,)} if second < 200 else later)
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)

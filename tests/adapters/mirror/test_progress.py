@@ -23,7 +23,8 @@ from ktui.adapters.records.decoding.mirror_records import Checkpoint, FailedTask
 from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
 from tests.support.mirror_records import sync_record
 
-KEY, COPY = ("t", 0), ("a.t", 0)
+KEY = ("t", 0)
+COPY = ("a.t", 0)
 NO_BACKLOG = Backlog(range(0), 0.0)
 
 
@@ -159,7 +160,8 @@ def test_failover_status_is_active_if_the_group_has_members_on_the_target_cluste
 
 @pytest.mark.parametrize(("committed", "expected"), [(0, Readiness.READY), (50, Readiness.NO_CHECKPOINT)])
 def test_group_at_offset_zero_is_ready_for_failover_without_a_checkpoint(committed, expected):
-    partitions, backlogs = {KEY: state(None, [], (0, 100), 0)}, {KEY: Backlog(range(100), 1.0)}
+    partitions = {KEY: state(None, [], (0, 100), 0)}
+    backlogs = {KEY: Backlog(range(100), 1.0)}
     flow = PairedFlow("a", "b", IncomingFlow(), {}, Naming({"t": "a.t"}))
     progress = FlowProgress((), partitions, backlogs, has_source=True)
     judge = FailoverForecast(flow, progress, ClusterGroups({}, True), {}, is_running=True)
@@ -200,7 +202,8 @@ def test_failover_forecast_counts_duplicates_even_if_the_source_cluster_is_unrea
 
 
 def test_failover_readiness_is_unknown_if_the_age_of_the_unmirrored_records_is_unknown():
-    partitions, backlog = {KEY: state(99, [(0, 0)], (0, 110), 100)}, Backlog(range(100, 110), None)
+    partitions = {KEY: state(99, [(0, 0)], (0, 110), 100)}
+    backlog = Backlog(range(100, 110), None)
     assert judge(partitions, {KEY: 50}, {COPY: 40}, backlog=backlog) == (Readiness.UNKNOWN, None, 10, None)
     assert judge(partitions, {KEY: 110}, {COPY: 100}, backlog=backlog)[0] is Readiness.READY
 

@@ -25,7 +25,9 @@ Log = dict[int, int]
 
 def log_of(timestamps: range, rng: random.Random) -> Log:
     """Return a log that may have transaction markers between its records."""
-    log, offset, marker_share = {}, 0, rng.choice((0, 0.1, 1))
+    log = {}
+    offset = 0
+    marker_share = rng.choice((0, 0.1, 1))
     for timestamp in timestamps:
         log[timestamp] = offset
         offset += 1 + (rng.random() < marker_share)
@@ -54,7 +56,8 @@ async def test_group_has_no_shortfall_exactly_if_it_would_receive_its_next_recor
         rng = random.Random(seed)
         unconsumed = rng.randrange(100)
         first = unconsumed + rng.randint(1, 50) if is_recreated else 0
-        source, copy = log_of(range(200), rng), log_of(range(first, 200), rng)
+        source = log_of(range(200), rng)
+        copy = log_of(range(first, 200), rng)
         last = source[199], copy[199]
         synced = SyncedPartition(OffsetSync("t", 0, *last), 1, OffsetMap(*last))
         ends = (max(log.values()) + 1 + (max(log.values()) >= len(log)) for log in (source, copy))

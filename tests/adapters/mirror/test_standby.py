@@ -50,7 +50,8 @@ def test_group_is_marked_as_a_standby_if_only_mirror_maker_commits_its_offsets(d
 
 
 def test_lag_of_a_mirror_maker_standby_group_is_shown_but_not_reported_as_a_problem():
-    view, marker = GroupsSnapshot(details={"billing": stopped("eu.orders")}), StandbyMarker()
+    view = GroupsSnapshot(details={"billing": stopped("eu.orders")})
+    marker = StandbyMarker()
     marked = marker.mark(view, CHECKPOINTED)
     detail = marked.details["billing"]
     assert (detail.lag, status_cell(detail).text, is_behind(detail)) == (4, "standby", False)
@@ -80,7 +81,8 @@ async def test_group_is_not_marked_as_a_standby_if_it_has_consumed_beyond_the_la
 
 async def test_mirror_monitoring_sends_no_requests_if_the_cluster_has_no_mirror_maker_topics():
     snapshot = kraft([topic(name) for name in ("orders", "eu.orders", "heartbeats", "app.heartbeats")])
-    view, unusable_client = GroupsSnapshot(details={"billing": stopped("eu.orders")}), None
+    view = GroupsSnapshot(details={"billing": stopped("eu.orders")})
+    unusable_client = None
     poller = FlowPoller(unusable_client, lambda: snapshot, lambda: view)
     assert await poller._poll(snapshot.topics) is NO_FLOWS
     assert (
@@ -89,7 +91,8 @@ async def test_mirror_monitoring_sends_no_requests_if_the_cluster_has_no_mirror_
 
 
 async def test_live_group_stops_being_a_standby_once_newer_checkpoints_do_not_explain_its_offset(monkeypatch):
-    translated, committed = 5, 5
+    translated = 5
+    committed = 5
 
     async def read_compacted(_, name: str, *__: object) -> CompactedLog[Checkpoint]:
         assert name == "eu_checkpoints_internal"

@@ -147,7 +147,8 @@ def test_formatted_timestamps_round_trip_regardless_of_spacing_and_case(zone: tz
 
 @pytest.mark.parametrize("zone", ZONES, ids=str)
 def test_a_timestamp_without_a_zone_is_local_wall_clock_time(zone: tzinfo) -> None:
-    chance, refused = random.Random(2027), list[str]()
+    chance = random.Random(2027)
+    refused = list[str]()
     for _ in range(300):
         shown = f"{datetime(2026, 1, 1, tzinfo=UTC) + timedelta(minutes=chance.randrange(500_000)):%Y-%m-%d %H:%M}"
         try:

@@ -25,9 +25,11 @@ class RetainingQuorum(Quorum):
 
     def fetch(self, node: int, sent: Sent) -> Mapping[str, Any]:
         answer = super().fetch(node, sent)
-        partition, request = answer["responses"][0]["partitions"][0], sent.read()
+        partition = answer["responses"][0]["partitions"][0]
+        request = sent.read()
         offset = int(request.topics[0].partitions[0].fetch_offset)
-        partition["log_start_offset"], partition["records"] = self.start, b""
+        partition["log_start_offset"] = self.start
+        partition["records"] = b""
         if self.start and offset <= self.start:
             partition["snapshot_id"] = {"end_offset": self.start, "epoch": 1}
         elif not partition["error_code"] and offset < self.end:
@@ -115,7 +117,8 @@ class Controller:
         return Record(17, {"broker": broker, "epoch": 1, **fields}, 1)
 
     def _change(self, key: tuple[int, int], leader: int, isr: list[int]) -> Record:
-        (old_leader, old_isr), self._states[key] = self._states[key], (leader, isr)
+        old_leader, old_isr = self._states[key]
+        self._states[key] = (leader, isr)
         subject = f"t{key[0]}", key[1]
         fields: dict[str, Any] = {}
         if leader != old_leader:

@@ -59,7 +59,8 @@ def is_true(entry: TimelineEntry, fact: Fact) -> bool:
 
 @pytest.mark.parametrize("seed", range(12))
 async def test_each_change_of_the_last_hour_appears_once_at_its_time_whatever_the_clock(seed: int) -> None:
-    dice, skew_s = Random(seed), (0, 2 * HOUR, -2 * HOUR)[seed % 3]
+    dice = Random(seed)
+    skew_s = (0, 2 * HOUR, -2 * HOUR)[seed % 3]
     controller = Controller(2 * HOUR, skew_s=skew_s)
     outages = []
     while controller.now < time.time() + skew_s - 1_200:
@@ -173,7 +174,8 @@ async def test_denied_read_and_recreated_cluster_give_no_past() -> None:
     following.quorum.strangers = {101, 102, 103}
     with pytest.raises(AdapterError, match="inconsistent cluster id"):
         await read(following)
-    following.quorum.strangers, following.quorum.top_level_error = set(), 31
+    following.quorum.strangers = set()
+    following.quorum.top_level_error = 31
     with pytest.raises(AuthorizationError):
         await read(following)
 

@@ -89,7 +89,8 @@ def random_layout(random: Random, brokers: int, partitions: int, *, fullness: fl
     rack_count = random.choice((0, 0, 2, 3))
     racks = "".join("abc"[index % rack_count] for index in range(brokers)) if rack_count else ""
     factors = random.choice(((1,), (2,), (3,), (1, 2, 3)))
-    is_skewed, has_equal_disks = random.random() < 0.5, random.random() < 0.6
+    is_skewed = random.random() < 0.5
+    has_equal_disks = random.random() < 0.6
     entries = []
     for _ in range(partitions):
         size = 20 * random.lognormvariate(0, 1) if is_skewed else random.uniform(10, 100)

@@ -24,7 +24,8 @@ class Cluster:
     partitions: Sequence[PartitionLayout]
 
     def layout(self, new_brokers: int = 0) -> ClusterLayout:
-        stored, random = Counter[int](), Random(0)
+        stored = Counter[int]()
+        random = Random(0)
         for entry in self.partitions:
             for broker in entry.replicas:
                 stored[broker] += entry.size or 0

@@ -271,7 +271,8 @@ def test_balance_planning_reports_rising_progress_and_can_be_cancelled() -> None
 @pytest.mark.thorough
 @pytest.mark.parametrize("new_brokers", [1, 6])
 def test_balance_plan_evens_out_thirty_brokers_in_three_racks(new_brokers: int) -> None:
-    random, racks = Random(1), [range(first, 31 - new_brokers, 3) for first in (1, 2, 3)]
+    random = Random(1)
+    racks = [range(first, 31 - new_brokers, 3) for first in (1, 2, 3)]
     entries = [
         (random.randint(50 * MIB, 100 * MIB), tuple(map(random.choice, random.sample(racks, 3))))
         for _ in range(3_000)

@@ -25,7 +25,8 @@ def test_log_directories_on_one_volume_share_their_free_space() -> None:
 
 
 def test_cordoned_and_offline_log_directories_receive_no_replicas() -> None:
-    offline, cordoned = LogDirUsage("/x", "KAFKA_STORAGE_ERROR", None, None), disk(900, 0, is_cordoned=True)
+    offline = LogDirUsage("/x", "KAFKA_STORAGE_ERROR", None, None)
+    cordoned = disk(900, 0, is_cordoned=True)
     assert not DiskRoom((offline, cordoned), 0.85).fits(0)
     space = DiskRoom((offline, cordoned, disk(100, 0, "/open")), 0.85)
     assert (space.largest, space.take(1)) == (85, "/open")

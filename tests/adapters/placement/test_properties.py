@@ -42,7 +42,8 @@ def check_safety(layout: ClusterLayout, plan: PlacementPlan, limit: float) -> No
 def test_balance_plan_respects_the_disk_limit_and_rack_awareness_when_disks_are_nearly_full(
     seed: int,
 ) -> None:
-    layout, random = layout_for(seed, fullness=0.95), Random(seed)
+    layout = layout_for(seed, fullness=0.95)
+    random = Random(seed)
     targets = frozenset(random.sample(range(1, 5), random.choice((0, 0, 2))))
     goal = BalanceGoal(random.choice((None, 0.8)), random.choice((0.6, 0.85)), targets)
     plan = plan_balance(layout, goal)
@@ -58,7 +59,8 @@ def test_balance_plan_respects_the_disk_limit_and_rack_awareness_when_disks_are_
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_balance_plan_is_deterministic_and_a_second_run_moves_nothing(seed: int) -> None:
-    layout, goal = layout_for(seed, fullness=0.2), BalanceGoal(below=None if seed % 3 else 0.15)
+    layout = layout_for(seed, fullness=0.2)
+    goal = BalanceGoal(below=None if seed % 3 else 0.15)
     plan = plan_balance(layout, goal)
     assert plan == plan_balance(layout, goal)
     assert not plan_balance(applied(layout, plan), goal).moves
@@ -110,7 +112,10 @@ def test_balance_plans_for_small_clusters_are_nearly_as_good_as_an_exhaustive_se
         fullest = max(usage.after_bytes / (usage.capacity_bytes or 1) for usage in plan.brokers)
         assert fullest >= lowest or any("racks force" in note for note in plan.notes)
         assert not plan_balance(applied(layout, plan), BalanceGoal()).moves, number
-        is_close, is_cheap = fullest <= 1.05 * lowest, plan.moved_bytes <= 1.2 * fewest_bytes
-        close, cheap, both = close + is_close, cheap + is_cheap, both + (is_close and is_cheap)
+        is_close = fullest <= 1.05 * lowest
+        is_cheap = plan.moved_bytes <= 1.2 * fewest_bytes
+        close = close + is_close
+        cheap = cheap + is_cheap
+        both = both + (is_close and is_cheap)
     report(f"seed {seed}, {cases} cases: close, cheap, both", f"{close}, {cheap}, {both}", "both >= 95%")
     assert both >= 0.95 * cases

@@ -22,7 +22,8 @@ def check_spread(before: Cluster, plan: PlacementPlan, drained: int | None = Non
     """Check the plan's leader counts, and that only racks take a broker above its share. Return the result."""
     after = before.after(plan)
     brokers = set(range(1, after.brokers + 1)) - {drained}
-    counts, totals = after.replicas(), Counter[str]()
+    counts = after.replicas()
+    totals = Counter[str]()
     for (name, _), count in counts.items():
         totals[name] += count
     is_forced = False
@@ -35,7 +36,8 @@ def check_spread(before: Cluster, plan: PlacementPlan, drained: int | None = Non
             rack_mates = {other for other in brokers if not (other - broker) % after.racks}
             assert all(counts[name, other] >= cap for other in rack_mates - set(move.after)), move
     assert is_forced == any("uneven topic spread" in note for note in plan.notes)
-    old, new = before.leaders(), after.leaders()
+    old = before.leaders()
+    new = after.leaders()
     assert all(
         (one.before_leaders, one.after_leaders) == (old[one.broker], new[one.broker]) for one in plan.brokers
     )
@@ -65,7 +67,8 @@ def test_balance_plan_gives_new_brokers_a_fair_share_of_data_and_leaders(seed: i
         rack = [usage.after_bytes for usage in plan.brokers if usage.rack == new.rack]
         # One replica can be a third of a broker's bytes, and topic spread comes before even disks.
         assert new.after_bytes >= 0.85 * sum(rack) / len(rack)
-        share, most = len(grown.partitions) / grown.brokers, max(cluster.leaders().values())
+        share = len(grown.partitions) / grown.brokers
+        most = max(cluster.leaders().values())
         assert 0.8 * share <= grown.leaders()[new.broker] <= max(1.2 * share, most)
 
 
@@ -101,7 +104,8 @@ def test_growing_from_six_to_nine_brokers_spreads_a_large_topic_evenly() -> None
     assert [after.replicas()["clicks", broker] for broker in range(1, 10)] == [16] * 9
     assert set(after.leaders("clicks").values()) == {5, 6}
     assert plan.concentration is not None
-    worst, left = plan.concentration.before, plan.concentration.after
+    worst = plan.concentration.before
+    left = plan.concentration.after
     assert (worst.topic, worst.replicas, worst.total_replicas, worst.fair_replicas) == ("clicks", 24, 144, 16)
     assert left.replicas == after.replicas()[left.topic, left.broker] <= left.fair_replicas + 2
 
@@ -114,7 +118,8 @@ def test_balance_plan_stops_at_the_target_disk_usage_even_if_a_topic_stays_skewe
 
 @pytest.mark.parametrize("below", [None, 0.8])
 def test_balance_plan_relieves_a_full_disk_even_if_that_skews_a_topic(below: float | None) -> None:
-    layout, goal = parse("230@1 " * 4 + "0@2 " * 8, 2), BalanceGoal(below)
+    layout = parse("230@1 " * 4 + "0@2 " * 8, 2)
+    goal = BalanceGoal(below)
     plan = plan_balance(layout, goal)
     assert after_bytes(plan) == [690, 230]
     assert "broker 2 will hold more than 1.25 times the fair share of t" in " ".join(plan.notes)

@@ -84,7 +84,8 @@ def state(
     mode: Mode = Mode.KRAFT, brokers: Sequence[int] = (1, 2, 3), **target: object
 ) -> tuple[PollState, EmittedEvents]:
     """Return a state that already knows the cluster's mode and brokers."""
-    events, pool = EmittedEvents(), cast(BrokerPool, NowherePool())
+    events = EmittedEvents()
+    pool = cast(BrokerPool, NowherePool())
     made = PollState(ConnectionConfig(**target), pool, pool, events, mode)  # type: ignore[arg-type]
     made.brokers = {i: Broker(i, f"host{i}", 9092, None, BrokerState.UP) for i in brokers}
     made.is_kind_told = True

@@ -119,7 +119,8 @@ async def test_broker_that_refuses_connections_is_marked_missing_while_the_quoru
     monkeypatch.setattr(module, "describe_cluster", describe)
     monkeypatch.setattr(module, "api_versions", versions)
     shared, _ = state()
-    poller, is_restarted = BrokersPoller(shared, lambda were_known: None), False
+    poller = BrokersPoller(shared, lambda were_known: None)
+    is_restarted = False
     for is_lost in (has_no_quorum, False):
         shared.has_no_quorum = is_lost
         await poller.poll()
@@ -276,7 +277,8 @@ async def test_refusing_broker_is_left_for_the_next_controller_to_fence_during_a
     monkeypatch.setattr(module, "describe_cluster", describe)
     monkeypatch.setattr(module, "api_versions", versions)
     shared, _ = state()
-    shared.has_no_quorum, shared.has_majority = True, has_majority
+    shared.has_no_quorum = True
+    shared.has_majority = has_majority
     shared.leader_seen_at = time.monotonic() - leaderless_s
     await BrokersPoller(shared, lambda were_known: None).poll()
     assert shared.up == up

@@ -361,14 +361,16 @@ async def test_leaderless_period_is_not_reported_as_quorum_loss_if_a_majority_of
     kinds: list[str],
 ) -> None:
     monkeypatch.setattr(module, "MAX_ELECTION_S", module.MAX_ELECTION_S - waited_s)
-    (shared, events), cluster = state(), ScriptedCluster()
+    shared, events = state()
+    cluster = ScriptedCluster()
     poller = ControllerPoller(shared)
     for response in (
         quorum_response(102, 7, has_listeners=False),
         NoResponseError("held"),
         quorum_response(*leader, has_listeners=False),
     ):
-        quorum_nodes.responses, shared.has_majority = dict.fromkeys((1, 2, 3), response), has_majority
+        quorum_nodes.responses = dict.fromkeys((1, 2, 3), response)
+        shared.has_majority = has_majority
         await poller.poll()
     cluster.load()
     cluster.apply(*events)
@@ -420,7 +422,8 @@ async def test_missing_leader_is_reported_within_the_timeout_if_every_voter_deni
     is_reported: bool,
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
-    name, voters = "controller.quorum.voters", "101@c:101,102@c:102,103@c:103"
+    name = "controller.quorum.voters"
+    voters = "101@c:101,102@c:102,103@c:103"
     quorum_nodes.settings = {
         name: ConfigValue(name, voters, ConfigSource.STATIC, is_sensitive=False, is_read_only=True)
     }

@@ -28,7 +28,9 @@ class Brokers:
     """Brokers that respond, and that cannot forward a request unless `forwards` is set."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.responds, self.forwards, self.requests = True, False, 0
+        self.responds = True
+        self.forwards = False
+        self.requests = 0
         self.state, _ = state()
         self.state.pool.learn({3: Address("host3", 9092)})
         self.state.pool.choice = self.choice = Mock()
@@ -52,7 +54,8 @@ class Brokers:
         """Poll for twenty seconds, and return the brokers that are reported after each."""
 
         async def follow() -> list[list[str]]:
-            poller, reported = CutOffPoller(self.state), []
+            poller = CutOffPoller(self.state)
+            reported = []
             running = asyncio.create_task(poller.run())
             for second in range(20):
                 poller.learn(QuorumResponse(quorum_at(second), {}))

@@ -149,7 +149,8 @@ async def test_controller_probe_results_are_published_only_when_they_change(
     await poller.poll()
     await poller.poll()
     assert len(events) == 1
-    controllers.responses[ADDRESSES[102]], controllers.now = CANDIDATE, NOW + 60
+    controllers.responses[ADDRESSES[102]] = CANDIDATE
+    controllers.now = NOW + 60
     await poller.poll()
     assert last_probes(events)[102].since == NOW + 60
 
@@ -344,7 +345,8 @@ async def test_timed_out_probe_is_not_retried_if_the_voter_has_stopped_fetching_
     controllers: Controllers, fetch_age_s: float | None, queries: int
 ) -> None:
     poll_state, events = state()
-    poller, response = EachControllerPoller(poll_state), quorum_response(behind_s={103: 60.0})
+    poller = EachControllerPoller(poll_state)
+    response = quorum_response(behind_s={103: 60.0})
     *others, lagging = response.quorum.voters
     voters = (*others, replace(lagging, fetch_age_s=fetch_age_s))
     controllers.responses[ADDRESSES[103]] = NoResponseError("no response within 1 s")

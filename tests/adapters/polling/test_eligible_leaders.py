@@ -65,7 +65,8 @@ async def test_eligible_leader_replicas_stay_listed_while_the_partition_is_shown
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(eligible_leaders, "REFRESH_S", 0.0)
-    stage, expected = Stage(monkeypatch), {"a": {0: LeaderCandidates(5, (2,), (2,))}}
+    stage = Stage(monkeypatch)
+    expected = {"a": {0: LeaderCandidates(5, (2,), (2,))}}
     assert await stage.poll(offline("a")) == expected
     stage.row = ElrPartition(0, 3, 6, (1, 2, 3), (3,), (), ())
     assert await stage.poll(offline("a")) == expected

@@ -23,7 +23,8 @@ from tests.adapters.client.requests.metadata.responses import T, metadata_respon
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 VERSION = 12
-GONE, FORBIDDEN = 3, 29
+GONE = 3
+FORBIDDEN = 29
 
 
 @dataclass
@@ -120,7 +121,8 @@ async def test_topic_stays_listed_until_a_broker_confirms_that_it_was_deleted(
     brokers = Brokers({"orders", "payments"}, {"orders", "payments"})
     login = PrincipalView(brokers, monkeypatch)
     await login.poll()
-    brokers.there, brokers.silence = {"payments"}, NoResponseError("silent")
+    brokers.silence = NoResponseError("silent")
+    brokers.there = {"payments"}
     assert await login.poll() == ["orders", "payments"]
     brokers.silence = None
     assert await login.poll() == ["payments"]
@@ -142,9 +144,11 @@ async def test_topics_hidden_by_acls_are_counted_even_if_the_broker_list_arrives
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     login = PrincipalView(Brokers({"a", "b", "orders"}, {"orders"}), monkeypatch)
-    known, login.state.brokers = login.state.brokers, {}
+    known = login.state.brokers
+    login.state.brokers = {}
     login.state.is_oriented.clear()
-    reported, sink = asyncio.Event(), login.state.sink
+    reported = asyncio.Event()
+    sink = login.state.sink
 
     def take(events: Sequence[ClusterEvent]) -> None:
         sink(events)
@@ -208,7 +212,8 @@ async def test_check_for_hidden_topics_reports_a_failure_if_describe_log_dirs_ti
         login.poller.hidden.counts_at_any_size = True
     await login.poll()
     assert login.faults == {HIDDEN_TOPICS: "broker 1 did not list its replicas: timed out"}
-    brokers.there, brokers.disks = {"orders"}, None
+    brokers.there = {"orders"}
+    brokers.disks = None
     await login.poll()
     assert login.faults == {}
 

@@ -20,7 +20,8 @@ from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.patience import PATIENCE_S
 from tests.tui.builders import small, without_broker_2
 
-OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
+OFFSETS = "__consumer_offsets"
+TRANSACTIONS = "__transaction_state"
 CAUSE = "offsets.topic.replication.factor is 4, but the cluster has 3 brokers"
 
 
@@ -51,7 +52,8 @@ def target_of(server: Foreign) -> ConnectionConfig:
 async def test_status_is_critical_if_there_are_too_few_brokers_to_create_the_offsets_topic(
     server: Foreign, capsys: pytest.CaptureFixture[str], factor: str, error: int, is_problem: bool
 ) -> None:
-    server.configs["offsets.topic.replication.factor"], server.topic_errors[OFFSETS] = factor, error
+    server.configs["offsets.topic.replication.factor"] = factor
+    server.topic_errors[OFFSETS] = error
     code = await _run_status(target_of(server), as_json=True, limit=None, watch_s=None, is_strict=True)
     severities = {each["key"]: each["severity"] for each in json.loads(capsys.readouterr().out)["wrong"]}
     assert severities.get(f"internal-topic-missing:{OFFSETS}") == ("red" if is_problem else None)

@@ -18,7 +18,9 @@ class Brokers:
     """Three brokers, of which broker 2 fails with `error` and has been silent for `silence_s`."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, error: AdapterError | None, silence_s: float) -> None:
-        self.state, self.error, self.probed = state()[0], error, []
+        self.state = state()[0]
+        self.error = error
+        self.probed = []
         self.poller = LivenessPoller(self.state, lambda: None)
         monkeypatch.setattr(liveness, "ping", self._respond)
         monkeypatch.setattr(self.state.pool, "silence_s", lambda node: silence_s * (node == 2), raising=False)

@@ -32,8 +32,10 @@ from tests.tui.builders import NOW, broker, partition, topic
 async def checked(
     monkeypatch, mode, isr, offline, *, leader=NO_LEADER, age_s=0.2, inter_broker="INTERNAL"
 ) -> ClusterSnapshot:
-    (polled, _), reducer = state(mode, (1, 2)), SnapshotReducer()
-    polled.sink, brokers = reducer.apply, list(polled.brokers.values())
+    polled, _ = state(mode, (1, 2))
+    reducer = SnapshotReducer()
+    polled.sink = reducer.apply
+    brokers = list(polled.brokers.values())
     row = replace(partition(0, (3, 1), isr, leader=leader), offline=offline)
     topics = [TopicState("orders", None, False, topic("orders", [row]).table)]
     configs = {

@@ -112,7 +112,8 @@ class HeavyPoller(Poller):
 async def test_only_essential_polls_continue_while_the_traffic_limit_is_exceeded() -> None:
     pool = BrokerPool(())
     shared = PollState(ConnectionConfig(traffic_bytes_per_s=10_000), pool, pool, lambda events: None)
-    patient, vital = HeavyPoller(shared), HeavyPoller(shared, is_vital=True)
+    patient = HeavyPoller(shared)
+    vital = HeavyPoller(shared, is_vital=True)
     tasks = [asyncio.create_task(poller.run()) for poller in (patient, vital)]
     async with asyncio.timeout(PATIENCE_S):
         await patient.first_round.wait()

@@ -18,9 +18,12 @@ class Clock:
 
 @pytest.mark.parametrize("seed", range(20))
 def test_mean_polling_traffic_stays_under_the_limit_with_uneven_responses(seed: int) -> None:
-    rng, clock = random.Random(seed), Clock()
+    rng = random.Random(seed)
+    clock = Clock()
     limit = rng.choice([10_000, 250_000])
-    allowance, moved, began = TrafficLimiter(limit, clock=clock), 0, clock.now
+    allowance = TrafficLimiter(limit, clock=clock)
+    moved = 0
+    began = clock.now
     for _ in range(500):
         moved += rng.choice([100, 5_000, 400_000])
         clock.now += allowance.wait_s(moved) + rng.random()

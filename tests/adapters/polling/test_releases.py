@@ -84,7 +84,8 @@ def test_kafka_release_of_a_broker_is_detected_even_if_the_controller_runs_an_ol
     broker: str, controller: str
 ) -> None:
     forwarded = ranges("4.4", "controller").keys() - {1, 17, 18, 32, 36, 60}
-    own, remote = ranges(broker, "broker"), ranges(controller, "controller")
+    own = ranges(broker, "broker")
+    remote = ranges(controller, "controller")
     shared = {key: min(own[key], remote[key]) for key in forwarded & own.keys() & remote.keys()}
     assert infer_release(without(own, *forwarded) | shared) == broker
 

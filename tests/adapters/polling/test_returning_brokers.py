@@ -43,7 +43,9 @@ async def test_log_dirs_are_requested_again_soon_if_a_starting_broker_refuses_th
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
     polling = PollSource(ConnectionConfig(), pool, pool)
-    polling.state.sink, polling.state.mode, polling.state.is_kind_told = EmittedEvents(), Mode.KRAFT, True
+    polling.state.sink = EmittedEvents()
+    polling.state.mode = Mode.KRAFT
+    polling.state.is_kind_told = True
     await polling.brokers.poll()
     task = asyncio.create_task(polling.log_dirs.run())
     async with asyncio.timeout(5):
@@ -57,7 +59,8 @@ def test_newly_under_replicated_topics_trigger_a_broker_poll(
     """Otherwise an offline partition would be shown for seconds without its cause."""
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
-    polling, hurried = PollSource(ConnectionConfig(), pool, pool), []
+    polling = PollSource(ConnectionConfig(), pool, pool)
+    hurried = []
     monkeypatch.setattr(polling.brokers, "hurry", lambda: hurried.append(len(hurried)))
     short: set[str] = set()
     for name in ("orders", "orders", "audit", None):

@@ -68,7 +68,8 @@ async def stale_after_each_check(
     polled, _ = state(Mode.ZOOKEEPER)
     polled.pool.learn(ADDRESSES)
     polled.pool.choice = Mock()
-    poller, results = StaleViewPoller(polled, lambda: snapshot, CutOffPoller(polled), lambda: None), []
+    poller = StaleViewPoller(polled, lambda: snapshot, CutOffPoller(polled), lambda: None)
+    results = []
     for _ in range(3):
         await poller.follow(Confirmation(current, {}), is_routine=True)
         assert set(polled.fault_locations(CUT_OFF_FAULT)) <= {"broker 1"}
@@ -134,7 +135,8 @@ def test_stale_broker_is_one_problem_whose_advice_is_not_to_start_it_or_to_wait(
 
 def rejoined_at(at: float) -> ClusterSnapshot:
     """Return a cluster whose broker 1 was found to be stale at `NOW`."""
-    snapshot, faults = cluster(orders((2, 3))), (ReadFailure(CUT_OFF_FAULT, "broker 1", "stale", NOW),)
+    snapshot = cluster(orders((2, 3)))
+    faults = (ReadFailure(CUT_OFF_FAULT, "broker 1", "stale", NOW),)
     brokers = (replace(snapshot.brokers[0], since=at), *snapshot.brokers[1:])
     return replace(snapshot, mode=Mode.ZOOKEEPER, quorum=None, faults=faults, brokers=brokers)
 
@@ -195,7 +197,8 @@ async def test_huge_topic_is_not_compared_in_every_round_while_a_broker_lags(
 ) -> None:
     monkeypatch.setattr(missed_updates, "read_view", read := AsyncMock(return_value=view(2)))
     rows = [partition(n, ALL, (2, 3) if n else ALL, leader=2 if n else 1) for n in range(10_000)]
-    snapshot, check = cluster(topic("orders", rows)), missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
+    snapshot = cluster(topic("orders", rows))
+    check = missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
 
     for _ in range(3):
         await check.find(view(2), snapshot)
@@ -208,7 +211,8 @@ async def test_huge_topic_is_not_compared_in_every_round_while_a_broker_lags(
 async def test_slow_response_does_not_hide_a_stale_broker(
     slow: int, delays_s: tuple[float, float], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    views, delays = {1: view(1, isr=ALL), 2: view(2)}, iter(delays_s)
+    views = {1: view(1, isr=ALL), 2: view(2)}
+    delays = iter(delays_s)
 
     async def read_metadata(link: tuple[int, float], _: object) -> object:
         broker, timeout_s = link
@@ -227,7 +231,8 @@ async def test_slow_response_does_not_hide_a_stale_broker(
 async def test_busy_broker_stays_stale_and_a_hung_one_delays_no_comparison(
     silent: dict[int, float], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    views, delays = {1: view(1, isr=ALL), 2: view(2), 3: view(3)}, iter((1.5, 4, 4))
+    views = {1: view(1, isr=ALL), 2: view(2), 3: view(3)}
+    delays = iter((1.5, 4, 4))
     waits_s: set[float] = set()
 
     async def read_view(_: object, at: Address, names: object, timeout_s: float) -> BrokerView | None:
@@ -255,7 +260,8 @@ async def test_old_evidence_expires_while_ktui_cannot_reach_the_controller(
         missed_updates, "read_view", AsyncMock(side_effect=lambda _, at, *options: views[at.port])
     )
     monkeypatch.setattr(missed_updates, "CONFIRM_S", 0)
-    snapshot, check = cluster(orders((2, 3))), missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
+    snapshot = cluster(orders((2, 3)))
+    check = missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
     assert await check.find(view(3), snapshot) == {1}
 
     views[2] = None
@@ -297,7 +303,8 @@ async def test_single_check_compares_a_suspect_with_a_later_reference(
 async def test_broker_is_not_stale_because_another_listener_omits_it(
     moved: Sequence[int], is_stale: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    snapshot, own = cluster(orders((2, 3)), states={1: BrokerState.MISSING}), view(1)
+    snapshot = cluster(orders((2, 3)), states={1: BrokerState.MISSING})
+    own = view(1)
     for each in own.metadata.header.brokers:
         each.host = "internal" if each.id in moved else each.host
 

@@ -101,7 +101,8 @@ async def test_replication_throttles_are_polled_again_sooner_if_a_broker_does_no
 ) -> None:
     rates, _, shared, events, poller = cluster
     await poller.poll()
-    usual_s, rates[2] = poller.period_s(), ""
+    usual_s = poller.period_s()
+    rates[2] = ""
     await poller.poll()
     assert (events.reasons(THROTTLE), shared.fault_locations(THROTTLE)) == (
         [LEFTOVER_THROTTLE_MESSAGE],

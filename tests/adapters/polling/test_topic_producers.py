@@ -23,7 +23,9 @@ from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.support.clusters.stubs import StubLink
 from tests.support.clusters.tables import build_table
 
-DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS = 61, 65, 66
+DESCRIBE_PRODUCERS = 61
+DESCRIBE_TRANSACTIONS = 65
+LIST_TRANSACTIONS = 66
 TOPIC = Topic(
     "orders", None, False,
     build_table(Partition(index, leader, 0, (1, 2), (1, 2), (), -1) for index, leader in enumerate((1, 2, 1, -1))),

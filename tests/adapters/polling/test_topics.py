@@ -39,7 +39,8 @@ async def test_topic_poller_can_publish_topic_names_in_batches_while_it_parses_m
 
 async def test_processing_many_topics_yields_to_other_tasks(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ktui.adapters.polling.topics.UPDATE_BATCH_SIZE", 50)
-    turns, order = asyncio.Event(), list[str]()
+    turns = asyncio.Event()
+    order = list[str]()
 
     async def other() -> None:
         while not turns.is_set():

@@ -16,7 +16,8 @@ from ktui.adapters.polling.topics_first import TopicsFirst
 from tests.adapters.polling.poll_states import state
 from tests.support.patience import PATIENCE_S
 
-STALE, CURRENT = Address("127.0.0.1", 1), Address("127.0.0.1", 2)
+STALE = Address("127.0.0.1", 1)
+CURRENT = Address("127.0.0.1", 2)
 
 
 @pytest.mark.parametrize("is_connecting", [True, False])
@@ -25,7 +26,8 @@ async def test_broker_list_waits_for_topics_from_a_current_broker(
 ) -> None:
     polled, _ = state()
     pool = polled.pool = BrokerPool([STALE])
-    in_flight, switched = asyncio.Event(), asyncio.Event()
+    in_flight = asyncio.Event()
+    switched = asyncio.Event()
     senders: list[Address] = []
 
     async def hold() -> None:

@@ -23,7 +23,8 @@ from tests.adapters.client.connections.stub import ReceivedRequest, Stub, runnin
 from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.polling.poll_states import EmittedEvents
 
-METADATA, DESCRIBE_CLUSTER = 3, 60
+METADATA = 3
+DESCRIBE_CLUSTER = 60
 VERSION = 9
 TOPICS = 700
 LIMIT = 100_000
@@ -69,7 +70,8 @@ class Busy(Stub):
 
 @asynccontextmanager
 async def polled(stub: Stub) -> AsyncIterator[EmittedEvents]:
-    events, pool = EmittedEvents(), BrokerPool([stub.address])
+    events = EmittedEvents()
+    pool = BrokerPool([stub.address])
     target = ConnectionConfig(bootstrap_servers=(stub.address,), traffic_bytes_per_s=LIMIT)
     source = PollSource(target, pool, pool, with_log_dirs=False, with_rates=False)
     running_source = asyncio.create_task(source.run(events))

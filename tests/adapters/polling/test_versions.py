@@ -31,7 +31,8 @@ async def test_using_cached_api_versions_does_not_count_as_a_broker_response(
     shared, _ = state()
     poller = ModePoller(shared)
     await poller.poll()
-    heard_at, is_up = shared.heard_at, False
+    heard_at = shared.heard_at
+    is_up = False
     await poller.poll()
     assert shared.heard_at == heard_at
 

@@ -162,7 +162,8 @@ async def test_single_check_in_a_new_container_risks_no_thread_and_claims_no_out
     monkeypatch.setattr(zookeeper_witness, "_can_spare_a_thread", AsyncMock(return_value=True))
     polled, events = state(Mode.ZOOKEEPER, zookeeper="z:2181")
     pool = polled.pool = Mock()
-    pool.sibling.return_value, polled.scope = pool, WHOLE_CLUSTER
+    pool.sibling.return_value = pool
+    polled.scope = WHOLE_CLUSTER
     pool.link.return_value.versions = AsyncMock(return_value={ApiKey.LEADER_AND_ISR: None})
     polled.set_fault(*NO_ZOOKEEPER, "refused", blocks=True)
     if situation == "refusing broker":
@@ -194,7 +195,8 @@ async def test_consoles_and_status_ask_no_broker_and_strict_fails_if_zookeeper_m
         )
 
     poller = ZooKeeperWitnessPoller(polled, snapshot)
-    poller.policy.role, poller.policy.reach = role, lambda: Reach.DOWN
+    poller.policy.role = role
+    poller.policy.reach = lambda: Reach.DOWN
     poller.has_stopped = AsyncMock(return_value=has_stopped)
     await poller.poll()
 

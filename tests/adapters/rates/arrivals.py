@@ -29,7 +29,8 @@ def arrivals(rng: Random, means: Iterable[float]) -> list[int]:
 def shape(rng: Random, kind: str, seconds: int) -> list[float]:
     """Return the expected records of each second, with a mean near 1."""
     if kind == "batch":
-        period, length = rng.choice((5, 10, 30, 60, 120, 300)), rng.choice((1, 1, 2, 5))
+        period = rng.choice((5, 10, 30, 60, 120, 300))
+        length = rng.choice((1, 1, 2, 5))
         phase = rng.randrange(300)
         return [period / length * ((at + phase) % period < length) for at in range(seconds)]
     if kind == "clumps":
@@ -43,7 +44,8 @@ def shape(rng: Random, kind: str, seconds: int) -> list[float]:
 
 
 def mixed_topics(seed: int, seconds: int) -> dict[str, list[int]]:
-    rng, topics = Random(seed), {}
+    rng = Random(seed)
+    topics = {}
     for number, kind in enumerate(MIX):
         rate = 0.05 * 16_000 ** rng.random()
         topics[f"{kind}-{number}"] = arrivals(rng, [rate * each for each in shape(rng, kind, seconds)])

@@ -40,7 +40,8 @@ def test_rate_history_shows_zeros_for_the_time_before_a_topic_became_active() ->
 
 
 def test_sudden_rate_changes_are_shown_within_four_seconds() -> None:
-    cluster, offset = Cluster(topic()), 0
+    cluster = Cluster(topic())
+    offset = 0
     for rate, seconds in ((10, 20), (1000, 20), (20_000, 20), (10, 20), (0, 20)):
         for second in range(seconds):
             offset += rate

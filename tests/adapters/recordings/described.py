@@ -8,8 +8,10 @@ from typing import Any
 
 def described(player: Any, partitions: Callable[[bytes], Iterable[Any]]) -> dict[str, Any]:
     """Return the brokers, controller, partitions, events and topic rates."""
-    snapshot, rates = player.snapshot, player.rates()
-    controller, quorum = snapshot.controller, snapshot.quorum
+    snapshot = player.snapshot
+    rates = player.rates()
+    controller = snapshot.controller
+    quorum = snapshot.quorum
     return {
         "brokers": [[broker.id, broker.state.value, broker.version] for broker in snapshot.brokers],
         "controller": None if controller is None else [controller.id, controller.epoch],

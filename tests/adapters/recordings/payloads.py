@@ -11,7 +11,9 @@ from ktui.adapters.recordings import frames
 
 def payloads(path: Path) -> Iterator[tuple[frames.FrameHeader, bytes]]:
     """Yield each frame's header and decompressed payload."""
-    data, offset, stream = path.read_bytes(), frames.FILE_HEADER_BYTES, zlib.decompressobj()
+    data = path.read_bytes()
+    offset = frames.FILE_HEADER_BYTES
+    stream = zlib.decompressobj()
     while (header := frames.parse_frame_header(data, offset)) is not None:
         payload = frames.read_payload(data, offset, header)
         assert payload is not None

@@ -168,7 +168,8 @@ def test_replay_from_a_metadata_checkpoint_gives_the_same_state_as_from_the_log_
     assert tape.chapter_at(log_dir.at) == BEGAN + 40
     from_there = next(iter(tape.steps(BEGAN + 40)))
     assert isinstance(from_there, ChapterState)
-    whole, part = Player(tape), Player(tape)
+    whole = Player(tape)
+    part = Player(tape)
     whole.seek(BEGAN + 45)
     part._start_at(BEGAN + 40)
     assert isr(whole.snapshot) == isr(part.snapshot)
@@ -290,7 +291,8 @@ def test_replaying_a_corrupt_metadata_log_either_succeeds_or_raises_adapter_erro
 def test_metadata_log_replay_ends_with_the_same_topics_as_applying_every_batch_directly(
     log_dir: LogDirectory,
 ) -> None:
-    image, emitted = MetadataImage(), dict[str, Any]()
+    image = MetadataImage()
+    emitted = dict[str, Any]()
     for path in sorted(log_dir.path.glob("*.log")):
         for batch in iter_log_batches(path.read_bytes()):
             for event in image.apply_batch(batch, seen_at=0.0):

@@ -252,7 +252,8 @@ def test_seeking_to_the_end_of_a_long_recording_reads_only_the_last_few_minutes(
     quiet_cluster.brokers(1, 2, 3)
     quiet_cluster.wait(int(4 * warm_s))
     recording = Recording(path)
-    player, begun = Player(recording), []
+    player = Player(recording)
+    begun = []
     steps = recording.steps
     recording.steps = lambda at, full: (begun.append(at), steps(at, full))[1]  # type: ignore[method-assign,assignment,misc]
     player.seek(recording.ends_at)

@@ -53,7 +53,8 @@ def test_replayed_rates_match_the_live_rates(seed: int) -> None:
     names = [f"t{number}" for number in range(6)]
     cluster = Cluster(*(topic(name, (1, 2, 3)) for name in names))
     recorded = Recorded(cluster)
-    store, offsets = cluster.store, {name: [0, 0, 0] for name in names}
+    store = cluster.store
+    offsets = {name: [0, 0, 0] for name in names}
     store.partitions.select_topics([("t0", 3), ("t1", 2)])
     for _ in range(330):
         happens = rng.random()

@@ -55,7 +55,8 @@ def studio_of() -> Iterator[Callable[..., Studio]]:
 
 def play(steps: list[Step]) -> tuple[TimelineReducer, dict[float, dict[str, object]]]:
     """Replay the steps, and return the reducer and the displayed state by time."""
-    reducer, shown = TimelineReducer(), dict[float, dict[str, object]]()
+    reducer = TimelineReducer()
+    shown = dict[float, dict[str, object]]()
     for step in steps:
         if isinstance(step, ChapterState):
             reducer = TimelineReducer.from_checkpoint(step.memory)
@@ -180,7 +181,8 @@ def test_replay_of_a_corrupt_recording_never_shows_a_state_that_was_not_recorded
 ) -> None:
     studio = studio_of(path)
     studio.seconds(130)
-    whole, lived = path.read_bytes(), dict(studio.lived)
+    whole = path.read_bytes()
+    lived = dict(studio.lived)
     rng = random.Random(5)
     for _ in range(20):
         damaged = bytearray(whole)

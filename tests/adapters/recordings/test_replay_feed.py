@@ -183,7 +183,9 @@ def test_age_of_the_last_cluster_response_in_a_replay_comes_from_the_recording(
     watch: Callable[..., Watched],
 ) -> None:
     watched = watch(is_running=False)
-    before, heard_at, after = time.monotonic(), watched.feed.heard_at(), time.monotonic()
+    before = time.monotonic()
+    heard_at = watched.feed.heard_at()
+    after = time.monotonic()
     assert heard_at is not None
     assert before - 0.2 <= heard_at <= after - 0.2
     assert (watched.feed.last_error(), watched.feed.period_s()) == (None, 1.0)

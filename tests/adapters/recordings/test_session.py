@@ -20,7 +20,8 @@ from tests.support.patience import PATIENCE_S
 def fake_session(directory: Path, publisher: StatePublisher) -> RecordingSession:
     poll = SimpleNamespace(rates=SimpleNamespace(store=RateStore(), pin=lambda topics: None))
     cluster: Any = SimpleNamespace(poll=poll, last_error=lambda: None, period_s=lambda: 1.0)
-    cluster.pictures, cluster.heard_at = publisher, lambda: None
+    cluster.pictures = publisher
+    cluster.heard_at = lambda: None
     return RecordingSession(
         cluster, RecordingFile(directory / "made-up.ktui", limit_bytes=1 << 20), "made-up"
     )
@@ -29,7 +30,8 @@ def fake_session(directory: Path, publisher: StatePublisher) -> RecordingSession
 async def test_a_finished_recorder_receives_no_more_updates(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    publisher, reported = StatePublisher(), list[object]()
+    publisher = StatePublisher()
+    reported = list[object]()
     monkeypatch.setattr(Recorder, "rates", reported.append)
     session = fake_session(tmp_path, publisher)
     publisher.take_rates(EMPTY_RATES)

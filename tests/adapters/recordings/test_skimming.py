@@ -66,7 +66,8 @@ def test_seeking_gives_the_same_state_as_playback_in_both_the_old_and_new_record
         elif isinstance(step, HealthStep):
             studio.recorder.tick(step.pulse)
     studio.recorder.close()
-    tape, read = Recording(tmp_path / "r"), list[bytes]()
+    tape = Recording(tmp_path / "r")
+    read = list[bytes]()
     assert_jumps_arrive(tape)
     monkeypatch.setattr(
         skimmer, "unpack_payload", lambda payload: (read.append(payload), unpack_payload(payload))[1]
@@ -93,8 +94,10 @@ def test_seeking_applies_far_fewer_events_than_playing_through() -> None:
 
 
 def test_seeking_in_a_replay_shows_the_cluster_state_before_the_full_timeline_is_rebuilt() -> None:
-    tape, states = Recording(FIRST_RELEASE), SimpleQueue[ClusterState]()
-    played, feed = Player(tape), ReplayFeed(Player(tape), is_running=False)
+    tape = Recording(FIRST_RELEASE)
+    states = SimpleQueue[ClusterState]()
+    played = Player(tape)
+    feed = ReplayFeed(Player(tape), is_running=False)
     played.play_until(tape.ends_at)
     feed.seek(tape.ends_at)
     feed.start(states.put)
@@ -113,7 +116,8 @@ def test_seeking_in_a_replay_shows_the_cluster_state_before_the_full_timeline_is
 def test_seeking_into_a_corrupt_section_succeeds_and_marks_the_recording_as_damaged(
     tmp_path: Path,
 ) -> None:
-    data, chapter = bytearray(FIRST_RELEASE.read_bytes()), Recording(FIRST_RELEASE).index.chapters[1]
+    data = bytearray(FIRST_RELEASE.read_bytes())
+    chapter = Recording(FIRST_RELEASE).index.chapters[1]
     data[chapter.offset + 100] ^= 0xFF
     (tmp_path / "r").write_bytes(data)
     player = Player(Recording(tmp_path / "r"))

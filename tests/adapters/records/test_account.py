@@ -147,7 +147,8 @@ def test_undecodable_records_make_a_tail_incomplete_only_while_a_field_filter_is
 ) -> None:
     async def run() -> list[bool]:
         cluster = cluster_with(lambda log: log.append([(b"k", b"\0\0\0\0\7avro")]))
-        tail, results = await start_tail(cluster, TailSpec("t", EARLIEST, parse_filter(".a=1", 0))), []
+        tail = await start_tail(cluster, TailSpec("t", EARLIEST, parse_filter(".a=1", 0)))
+        results = []
         for _ in range(2):
             await asyncio.sleep(2)
             results.append(tail.view.is_complete)
@@ -251,7 +252,8 @@ def test_count_of_matches_older_than_the_start_time_is_updated_when_the_filter_c
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def run() -> list[str]:
-        tail, lines = await start_tail(replayed(), TailSpec("t", Since(NOW_MS))), []
+        tail = await start_tail(replayed(), TailSpec("t", Since(NOW_MS)))
+        lines = []
         for text in ("key^=k1", "key^=k1"):
             await asyncio.sleep(2)
             lines.append("  ".join(plain(part.runs) for part in counts_line(tail.view, width=200, key="b")))

@@ -22,7 +22,8 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords
 
 SEARCH = TailSpec("t", EARLIEST, follows=False)
-FOLLOW, LAST = replace(SEARCH, follows=True), replace(SEARCH, start=LastRecords(5))
+FOLLOW = replace(SEARCH, follows=True)
+LAST = replace(SEARCH, start=LastRecords(5))
 COUNT = replace(SEARCH, query=RecordQuery(count_by=()))
 UNREAD = {"is_scanned": False}
 OFFLINE = {**UNREAD, "trouble": "no leader."}
@@ -180,7 +181,8 @@ def test_unavailable_partition_counts_as_read_once_its_position_has_moved() -> N
 
 
 def test_gap_names_its_topic_only_in_a_search_of_several() -> None:
-    (alone,), (named,) = view().account.gaps, view(topics=(view(),)).account.gaps
+    (alone,) = view().account.gaps
+    (named,) = view(topics=(view(),)).account.gaps
     assert (alone.message, named.message) == ("Reading has not started.", "t: Reading has not started.")
     assert named.clause == f"in t, {alone.clause}"
     assert (alone.repeats([alone.reason]), alone.repeats(["a", "z"])) == (True, False)

@@ -199,7 +199,8 @@ def texts_of(condition: Condition) -> list[bytes]:
 
 
 def test_unquoted_operators_in_random_filters_are_never_treated_as_search_text() -> None:
-    chance, understood = random.Random(11), 0
+    chance = random.Random(11)
+    understood = 0
     for _ in range(1_500):
         typed = "".join(chance.choices(PIECES, k=chance.randint(1, 8)))
         try:

@@ -24,7 +24,8 @@ def merge(records):
 
 def test_merged_records_equal_the_originals_when_iterated_indexed_or_sliced():
     choose = random.Random(1).choice
-    parts, headers = (None, b"", b"a", b"b"), ((), (("h", None),), (("h", b"1"), ("h", b"2")))
+    parts = (None, b"", b"a", b"b")
+    headers = ((), (("h", None),), (("h", b"1"), ("h", b"2")))
     records = [
         Record("t", choose(range(3)), n, 1_000 + n, KIND, choose(parts), choose(parts), choose(headers))
         for n in range(200)

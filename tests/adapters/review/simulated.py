@@ -80,7 +80,8 @@ class Log:
             for n, age_ms in enumerate(self.ages_ms, self.start)
             if n >= offset
         )
-        batches, header = parse_batches(data, 0, len(data)), SimpleNamespace(start=0, end=len(data))
+        batches = parse_batches(data, 0, len(data))
+        header = SimpleNamespace(start=0, end=len(data))
         return RecordSet(offset, data, batches, batches, cast("Any", header), self.start + len(self.ages_ms))
 
     def max_timestamp(self) -> int | None:

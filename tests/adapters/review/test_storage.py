@@ -10,7 +10,8 @@ from ktui.adapters.review.storage import read_sizes
 
 
 async def test_topic_review_reports_the_broker_and_path_of_a_failed_log_directory() -> None:
-    healthy, failed = LogDirUsage("/a", None, 9, 5), LogDirUsage("/b", "storage error", None, None)
+    healthy = LogDirUsage("/a", None, 9, 5)
+    failed = LogDirUsage("/b", "storage error", None, None)
     client = AsyncMock()
     client.on_broker.side_effect = [LogDirs((healthy,), {}), LogDirs((healthy, failed), {"orders": {0: 4}})]
     sizes, faults = await read_sizes(client, [1, 2])

@@ -46,7 +46,8 @@ def test_the_slowest_broker_determines_the_catch_up_time(
 ) -> None:
     """Broker 3 catches up quickly. Broker 2 is slow, stalled or down."""
     alone = assess_stop(kraft([topic("orders", [partition(0, (1, 2, 3), (1,))])]))
-    second, third = ("orders", 0, 2), ("orders", 0, 3)
+    second = ("orders", 0, 2)
+    third = ("orders", 0, 3)
     now = ReplicaGaps(110.0, {third: 100}, frozenset((second,)))
     if of_second is not None:
         now = ReplicaGaps(110.0, {second: of_second, third: 100})

@@ -37,7 +37,8 @@ def quorum_of(size: int, behind=(), **fields) -> ControllerQuorum:
 def test_majority_is_lost_unless_more_than_half_of_the_voters_remain(size) -> None:
     subsets = [frozenset(nodes) for count in range(4) for nodes in combinations(range(1, size + 1), count)]
     for behind, stopped in product(subsets, subsets[1:]):
-        quorum, left = quorum_of(size, behind), size - len(behind | stopped)
+        quorum = quorum_of(size, behind)
+        left = size - len(behind | stopped)
         assert quorum.voter_counts_without(stopped) == (left, size)
         assert (quorum.majority_loss(stopped) is None) is (left > size / 2)
         assert quorum.majority_loss(frozenset({99})) is None

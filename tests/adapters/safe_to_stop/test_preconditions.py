@@ -129,7 +129,8 @@ def test_safe_to_stop_check_assumes_the_worst_case_if_min_isr_is_unknown(
     factor: int, nodes: tuple[int, ...]
 ) -> None:
     """Any partition that the real value would put in a warning must be in a warning too."""
-    replicas, brokers = range(1, factor + 1), tuple(map(broker, range(1, 5)))
+    replicas = range(1, factor + 1)
+    brokers = tuple(map(broker, range(1, 5)))
     isrs = [isr for size in replicas for isr in combinations(replicas, size)]
     choices = (NO_LIMITS, NO_LIMITS.with_accepted_outages(["orders"]))
     for isr, min_isr, is_strict, margin, limits in product(isrs, range(1, 6), (False, True), (0, 1), choices):

@@ -163,7 +163,8 @@ async def test_safe_to_stop_check_queries_zookeeper_directly_when_given_its_addr
 async def test_safe_to_stop_check_suggests_the_bootstrap_controller_option_during_a_kraft_migration(
     brokers: FakeBrokers, configs: Configs
 ) -> None:
-    configs.is_migrating, brokers.quorum_error = True, NotSupportedError("no DescribeQuorum")
+    brokers.quorum_error = NotSupportedError("no DescribeQuorum")
+    configs.is_migrating = True
     (block,) = (await verdict_of(check(brokers, 1, known=on_zookeeper()))).blocks
     assert "--bootstrap-controller" in str(block.detail)
 
@@ -196,7 +197,8 @@ async def test_discovered_ensemble_is_verified_during_a_migration_without_asking
 ):
     reader = Mock(registered_brokers=AsyncMock(return_value={2, 3}))
     monkeypatch.setattr(probes, "config_reader_for", AsyncMock(return_value=reader))
-    configs.migrated, cluster = (1,), on_zookeeper()
+    cluster = on_zookeeper()
+    configs.migrated = (1,)
     probing = probes.StopProbes(brokers, timeout_s=1)
     probing.check_topics = AsyncMock()
     cluster = replace(cluster, controller=replace(cluster.controller, id=3000))

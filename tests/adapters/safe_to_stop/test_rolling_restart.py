@@ -122,7 +122,8 @@ def test_active_controller_still_needs_a_restart_if_it_loses_leadership_before_i
 
 
 def test_broker_that_was_only_unresponsive_does_not_count_as_restarted() -> None:
-    polls, silent = PolledRestart(ONE, TWO), replace(ONE, is_up=False, is_only_silent=True)
+    polls = PolledRestart(ONE, TWO)
+    silent = replace(ONE, is_up=False, is_only_silent=True)
     assert [polls.poll(silent).advice for _ in range(2)] == [RestartAdvice.WAIT] * 2
     assert polls.poll(ONE).turns[1].stage is RestartStage.TO_GO
     for node in (silent, replace(ONE, is_up=False), silent):

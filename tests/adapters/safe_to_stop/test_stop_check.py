@@ -179,7 +179,8 @@ async def test_safe_to_stop_check_polls_once_instead_of_twice_after_a_recent_suc
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))
     checker = check(brokers)
     assert [await count_polls(checker, brokers) for _ in range(2)] == [2, 1]
-    healthy, brokers.topics = brokers.topics, {}
+    healthy = brokers.topics
+    brokers.topics = {}
     with pytest.raises(NoResponseError):
         await checker.check()
     brokers.topics = healthy
@@ -270,7 +271,8 @@ async def test_earlier_check_counts_for_one_minute(age_s, polls, monkeypatch) ->
     ("known_id", "is_replaced"), [(b"a", True), (b"z", True), (b"new", False), (None, False)]
 )
 def test_last_report_identifies_a_recreated_topic(known_id, is_replaced) -> None:
-    known, consensus = topic("a", id=known_id), stop_check.IsrConsensus()
+    known = topic("a", id=known_id)
+    consensus = stop_check.IsrConsensus()
     consensus.add(
         [TopicState("a", None, False, known.table)] * 2 + [TopicState("a", b"new", True, known.table)]
     )
@@ -280,7 +282,8 @@ def test_last_report_identifies_a_recreated_topic(known_id, is_replaced) -> None
 
 @pytest.mark.parametrize("order", [1, -1])
 def test_consensus_keeps_partitions_that_only_one_broker_knows(order) -> None:
-    short, added = partition(0, [1, 2], [1]), partition(1, [1, 2])
+    short = partition(0, [1, 2], [1])
+    added = partition(1, [1, 2])
     consensus = stop_check.IsrConsensus()
     for rows in ([short], [partition(0, [1, 2]), added])[::order]:
         consensus.add([TopicState("a", None, False, topic("a", rows).table)])
@@ -303,7 +306,8 @@ def healthy_brokers(**fields) -> FakeBrokers:
 @pytest.mark.parametrize(("pause_s", "waited_s"), [(0.5, 2), (9, 0)])
 def test_two_polls_are_far_enough_apart_to_expose_a_dead_voter(monkeypatch, pause_s, waited_s) -> None:
     async def simulated_durations() -> tuple[float, float]:
-        clock, checker = asyncio.get_running_loop().time, check(healthy_brokers())
+        clock = asyncio.get_running_loop().time
+        checker = check(healthy_brokers())
         monkeypatch.setattr(stop_check, "time", Mock(time=clock))
         await checker.check()
         first = clock()
@@ -342,10 +346,8 @@ async def test_refusal_to_describe_the_quorum_replaces_only_the_block_that_it_ex
     mode, polls_controllers, detail
 ) -> None:
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), SHORT), quorum_error=NotSupportedError("unsupported"))
-    known, probes = (
-        replace(snapshot(), mode=mode, quorum=None),
-        Mock(collect=AsyncMock(return_value=ProbeResults((), ()))),
-    )
+    known = replace(snapshot(), mode=mode, quorum=None)
+    probes = Mock(collect=AsyncMock(return_value=ProbeResults((), ())))
     checker = StopCheck(
         brokers.pool, lambda: known, (1,), timeout_s=5, probes=probes, polls_controllers=polls_controllers
     )
@@ -382,7 +384,9 @@ def test_consensus_keeps_the_common_isr_and_the_first_leader(isrs) -> None:
 
 
 def test_topic_that_matches_the_snapshot_is_not_rebuilt() -> None:
-    known, again, consensus = topic("a"), topic("a"), stop_check.IsrConsensus()
+    known = topic("a")
+    again = topic("a")
+    consensus = stop_check.IsrConsensus()
     consensus.add([TopicState("a", again.id, False, again.table)])
     assert consensus.apply_to(TopicMap.of([known])).get("a") is known
 

@@ -93,7 +93,8 @@ def test_sandbox_internal_topic_replication_factor_is_capped_at_the_broker_count
 
 
 def test_zookeeper_config_has_server_entries_only_for_a_multi_node_ensemble() -> None:
-    single, ensemble = state_of(SandboxMode.ZOOKEEPER), state_of(SandboxMode.ZOOKEEPER, controllers=3)
+    single = state_of(SandboxMode.ZOOKEEPER)
+    ensemble = state_of(SandboxMode.ZOOKEEPER, controllers=3)
     alone = read(zookeeper_properties(DIRECTORY, single, named(single, "zookeeper-1")))
     assert not [name for name in alone if name.startswith("server.")]
     member = read(zookeeper_properties(DIRECTORY, ensemble, named(ensemble, "zookeeper-2")))

@@ -51,7 +51,8 @@ def test_sandbox_traffic_continues_when_one_topic_cannot_be_written(monkeypatch:
 
 def test_stopping_sandbox_traffic_cancels_clients_that_hang_while_closing(monkeypatch):
     """A producer flushes before it closes, which never ends while its brokers are down."""
-    tasks, started = [], threading.Event()
+    tasks = []
+    started = threading.Event()
 
     async def stuck_client(*_):
         sender = asyncio.create_task(asyncio.Event().wait())

@@ -130,7 +130,8 @@ class StatefulRegistry:
 
     def answer(self, method: str, target: str, sent: Any) -> tuple[int, object]:
         parts = urlsplit(target)
-        path, query = unquote(parts.path).removeprefix(self.release.base), dict(parse_qsl(parts.query))
+        path = unquote(parts.path).removeprefix(self.release.base)
+        query = dict(parse_qsl(parts.query))
         if method in ("PUT", "DELETE") or (method == "POST" and path.endswith("/versions")):
             self.changes.append(f"{method} {path}{f'?{parts.query}' if parts.query else ''}")
         if f"/{self.hanging}/" in path:
@@ -143,12 +144,14 @@ class StatefulRegistry:
         return str(self.beside.get(name[0], {}).get("alias", name[0]))
 
     def _apply(self, method: str, path: str, query: dict[str, str], sent: Any) -> tuple[int, object]:
-        status, message = 404, "HTTP 404 Not Found"
+        status = 404
+        message = "HTTP 404 Not Found"
         with self._lock:
             for wanted, pattern, answer in self._routes():
                 found = re.fullmatch(pattern, path)
                 if found and wanted != method:
-                    status, message = 405, "HTTP 405 Method Not Allowed"
+                    status = 405
+                    message = "HTTP 405 Method Not Allowed"
                 elif found:
                     try:
                         return 200, answer(*found.groups(), query, sent)

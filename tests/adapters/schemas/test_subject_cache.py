@@ -36,7 +36,8 @@ async def test_failed_schema_registry_refresh_keeps_the_cached_subjects() -> Non
         stub.add_subject("a", ORDER)
         reader = Reader(stub.url, lambda: now[0])
         await reader.load(ShownSubjects(["a"], "a"))
-        book, page = reader.book, SubjectVersion("a", 1)
+        book = reader.book
+        page = SubjectVersion("a", 1)
         subject = book.subjects["a"]
         assert book.pages[page].text.startswith("{")
         now[0] = REFRESH_INTERVAL_S

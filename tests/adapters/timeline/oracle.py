@@ -96,7 +96,8 @@ def _partition_events(name: str, before: list[Partition], after: list[Partition]
         if was.leader != now.leader:
             kind = EventKind.LEADER_LOST if now.leader < 0 else EventKind.LEADER_MOVED
             yield (kind, name, now.index, _broker(was.leader), _broker(now.leader))
-        left, came = set(was.isr) - set(now.isr), set(now.isr) - set(was.isr)
+        left = set(was.isr) - set(now.isr)
+        came = set(now.isr) - set(was.isr)
         between = tuple(b for b in was.isr if b in now.isr)
         if left:
             yield (EventKind.ISR_SHRANK, name, now.index, was.isr, between if came else now.isr)

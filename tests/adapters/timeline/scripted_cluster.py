@@ -24,7 +24,9 @@ from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
 from tests.support.clusters.tables import build_table
 
-LOG, ZK, POLL = SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL
+LOG = SourceName.METADATA_LOG
+ZK = SourceName.ZOOKEEPER
+POLL = SourceName.POLL
 START = 1_000.0
 
 

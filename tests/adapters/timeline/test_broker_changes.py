@@ -12,7 +12,8 @@ from tests.adapters.cluster.clusters import broker
 
 
 def test_timeline_reports_a_restart_if_a_broker_address_changes_between_polls() -> None:
-    detector, moved = BrokerChangeDetector(), replace(broker(4), port=9999)
+    detector = BrokerChangeDetector()
+    moved = replace(broker(4), port=9999)
     detector.update(SourceName.POLL, {4: broker(4)})
 
     assert detector.update(SourceName.POLL, {4: moved}) == [

@@ -85,7 +85,8 @@ def test_full_batch_of_changes_waits_for_the_fencing_but_not_forever(pause_s, is
 
 
 def test_small_change_after_a_large_burst_has_the_short_wait() -> None:
-    scripted, large = ScriptedCluster(LOG), topic("large", *map(partition, range(5_000)))
+    scripted = ScriptedCluster(LOG)
+    large = topic("large", *map(partition, range(5_000)))
     scripted.load(A, large)
     scripted.apply(scripted.topics(without(large, 2)))
     scripted.wait(6)

@@ -40,7 +40,8 @@ def test_connector_failure_present_at_the_first_poll_is_not_an_event() -> None:
 
 
 def test_preexisting_failures_in_a_newly_seen_connect_cluster_create_no_events() -> None:
-    here, there = sink("a", "RUNNING"), replace(sink("b", "FAILED"), connect="http://there")
+    here = sink("a", "RUNNING")
+    there = replace(sink("b", "FAILED"), connect="http://there")
     scripted = Watched(here)
     assert scripted.see(here, there) == []
     assert scripted.see(

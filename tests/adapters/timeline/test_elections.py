@@ -36,7 +36,9 @@ from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.sample_events import one
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic
 
-CLEAN, UNCLEAN, POSSIBLY = "leader-moved", "unclean-election", "possibly-unclean-election"
+CLEAN = "leader-moved"
+UNCLEAN = "unclean-election"
+POSSIBLY = "possibly-unclean-election"
 
 
 def led_by_2(*, min_isr: int = 2, allows_unclean: bool = False) -> ScriptedCluster:
@@ -143,7 +145,9 @@ def test_unclean_election_is_critical_only_if_a_stale_replica_was_elected(
 
 
 def test_dismissed_unclean_election_problem_reappears_after_another_unclean_election() -> None:
-    cluster, watch, dismissed = led_by_2(), ProblemDetector(), SnoozedProblems()
+    cluster = led_by_2()
+    watch = ProblemDetector()
+    dismissed = SnoozedProblems()
     watch.unclean.keep_s = inf
     elect_uncleanly(cluster, 2, 3, 6)
     cluster.wait(30 * 86_400)
@@ -157,7 +161,9 @@ def test_dismissed_unclean_election_problem_reappears_after_another_unclean_elec
 
 
 def test_unclean_election_alert_fires_promptly_and_resolves_after_a_fixed_time() -> None:
-    cluster, watch, book = led_by_2(), ProblemDetector(), AlertTracker("c")
+    cluster = led_by_2()
+    watch = ProblemDetector()
+    book = AlertTracker("c")
 
     def news_after(seconds: float) -> list[tuple[str, bool]]:
         cluster.wait(seconds)
@@ -189,7 +195,8 @@ def test_unclean_election_problem_is_cleared_when_the_topic_is_deleted_or_replac
 
 def test_unclean_elections_beyond_the_topic_limit_are_summarized_in_one_problem() -> None:
     names = [f"t{number}" for number in range(MAX_LISTED_TOPICS + 3)]
-    cluster, watch = ScriptedCluster(), ProblemDetector()
+    cluster = ScriptedCluster()
+    watch = ProblemDetector()
     watch.limits = ProblemLimits(ignore=(f"unclean-election:{names[-1]}",))
     cluster.load(*(replace(one(-1, (2,), 5, -1), name=name) for name in names))
     cluster.apply(cluster.topics(*(replace(one(3, (3,), 6, -1), name=name) for name in names)))
@@ -199,7 +206,8 @@ def test_unclean_elections_beyond_the_topic_limit_are_summarized_in_one_problem(
 
 def test_unclean_election_is_still_reported_after_the_timeline_state_is_saved_and_restored() -> None:
     def resume(cluster: ScriptedCluster) -> None:
-        memory, blobs = cluster.reducer.checkpoint(), list[bytes]()
+        memory = cluster.reducer.checkpoint()
+        blobs = list[bytes]()
         events = [decode_event(encode_event(event, blobs), blobs) for event in memory.events]
         stored = from_plain(to_plain(replace(memory, events=())), ReducerCheckpoint)
         cluster.reducer = TimelineReducer.from_checkpoint(replace(stored, events=tuple(filter(None, events))))

@@ -12,7 +12,8 @@ from ktui.adapters.timeline.milestones import with_milestones
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
 
-A, B = replace(topic("a"), moving=()), replace(topic("b"), moving=())
+A = replace(topic("a"), moving=())
+B = replace(topic("b"), moving=())
 
 
 @pytest.mark.parametrize("is_recreated", [False, True])
@@ -105,7 +106,8 @@ def test_cluster_id_change_does_not_clear_a_controller_that_was_just_reported() 
 
 
 def test_outage_ends_when_the_broker_rejoins_even_if_another_outage_keeps_partitions_offline() -> None:
-    scripted, pair = ScriptedCluster(), topic("a", partition(0, 1, replicas=(1, 2), isr=(1, 2)))
+    scripted = ScriptedCluster()
+    pair = topic("a", partition(0, 1, replicas=(1, 2), isr=(1, 2)))
     scripted.load(pair)
     scripted.apply(scripted.brokers(2, 3), scripted.topics(without(pair, 1)))
     scripted.wait(60)

@@ -29,7 +29,8 @@ def row(entry: TimelineEntry) -> Row:
 @pytest.mark.thorough_except("[0-3]-*")
 def test_timeline_reports_every_change_once_with_its_old_and_new_value(source: SourceName, seed: int) -> None:
     random = Random(f"{source} {seed}")
-    cluster, scripted = RandomCluster(random), ScriptedCluster(source)
+    cluster = RandomCluster(random)
+    scripted = ScriptedCluster(source)
     for number in range(6):
         cluster.create(f"t{number}")
     scripted.load(*map(cluster.state, cluster.topics), brokers=cluster.brokers)

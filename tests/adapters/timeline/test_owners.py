@@ -19,7 +19,8 @@ from ktui.adapters.common.errors import FailureKind
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster, topic, up, without
 
-A, B = topic("a"), topic("b")
+A = topic("a")
+B = topic("b")
 
 
 def both(better: SourceName = ZK) -> ScriptedCluster:
@@ -129,7 +130,8 @@ def test_switching_between_the_metadata_log_and_polling_reports_no_broker_restar
 
 def test_polled_config_changes_are_ignored_once_the_metadata_log_reports_configs() -> None:
     scripted = both(LOG)
-    before, after = TopicSettings(min_isr=1), TopicSettings(min_isr=2)
+    before = TopicSettings(min_isr=1)
+    after = TopicSettings(min_isr=2)
     scripted.apply(SettingsChanged(scripted.stamp(POLL), {"a": before}))
     scripted.apply(SettingsChanged(scripted.stamp(POLL), {"a": after}))
     assert scripted.lines() == ["config-changed a 1 → 2"]

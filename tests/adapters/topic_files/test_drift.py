@@ -38,14 +38,16 @@ def cluster() -> Any:
 
 async def corrections(*topics: DeclaredTopic, also: tuple[str, ...] = ()) -> tuple[list[str | None], int]:
     """Return the command or note for each difference, and the number of things that could not be checked."""
-    declared, unchecked = {each.name: each for each in topics}, Unchecked()
+    declared = {each.name: each for each in topics}
+    unchecked = Unchecked()
     differences = await find_drift(declared, cluster(), [*declared, *also], unchecked)
     found = [correct(each, declared.get(each.topic), ()) for each in differences]
     return [each.command or each.note for each in found], len(unchecked.lines())
 
 
 async def test_export_has_only_overrides_and_leaves_out_a_partly_known_topic() -> None:
-    side, unchecked = cluster(), Unchecked()
+    side = cluster()
+    unchecked = Unchecked()
     exported = await export_topics(side, list(side.topics), unchecked)
     assert exported == [DeclaredTopic("orders", 3, 3, {"cleanup.policy": "compact,delete"})]
     assert len(unchecked.lines()) == 2

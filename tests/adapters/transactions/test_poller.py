@@ -188,7 +188,8 @@ async def test_hanging_transaction_alert_resolves_only_after_a_scan_confirms_the
 async def test_open_transaction_is_a_problem_after_twenty_minutes_if_describe_producers_is_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    scanner, began = Scanner(), time.time()
+    scanner = Scanner()
+    began = time.time()
     scanner.fake.open = {("orders", 0, 7): 12}
     scanner.fake.errors[ApiKey.DESCRIBE_PRODUCERS] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
     for elapsed_s, expected in (
@@ -220,8 +221,10 @@ def groups(**committed: int | None) -> GroupsSnapshot:
 
 
 async def test_hanging_transaction_is_reported_as_blocking_the_groups_that_have_not_read_past_it() -> None:
-    scanner, waiting = Scanner(), WaitingGroups()
-    scan, known = await scanner.poller.scan(), groups(at=12, before=11, new=None, past=13)
+    scanner = Scanner()
+    waiting = WaitingGroups()
+    scan = await scanner.poller.scan()
+    known = groups(at=12, before=11, new=None, past=13)
 
     def names(groups: GroupsSnapshot) -> dict[str, Any]:
         return {
@@ -240,7 +243,8 @@ async def test_hanging_transaction_and_the_group_it_blocks_count_as_separate_pro
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Alert routes and rules match the kind `open-transaction`."""
-    scanner, known = Scanner(), groups(billing=12)
+    scanner = Scanner()
+    known = groups(billing=12)
     scan = WaitingGroups().attach(await scanner.poller.scan(), known, scanner.snapshot)
     blocked = Problem(ProblemKind.OPEN_TRANSACTION, ProblemSubject(group="billing"), Severity.AMBER)
     monkeypatch.setattr(GroupProblems, "detect", lambda *_: [blocked])

@@ -13,7 +13,9 @@ def unread(entries):
 
 
 def test_map_of_partition_read_errors_behaves_like_a_dict():
-    rng, partitions, expected = random.Random(1), UnreadPartitions(), {}
+    rng = random.Random(1)
+    partitions = UnreadPartitions()
+    expected = {}
     for _ in range(500):
         key = rng.choice("abc"), rng.randrange(3)
         if rng.random() < 0.5:
@@ -43,7 +45,8 @@ def test_read_error_counts_as_repeated_only_if_the_same_partition_fails_in_both_
 
 
 def test_map_of_partition_read_errors_uses_under_10_bytes_per_partition():
-    names, indexes = [f"topic-{number}" for number in range(500)], range(100)
+    names = [f"topic-{number}" for number in range(500)]
+    indexes = range(100)
     tracemalloc.start()
     try:
         partitions = UnreadPartitions()

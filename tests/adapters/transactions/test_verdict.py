@@ -10,7 +10,8 @@ from ktui.adapters.client.requests.describe_producers import ActiveProducer
 from ktui.adapters.client.requests.transactions import Transaction
 from ktui.adapters.transactions.verdict import CoordinatorReport, TransactionStatus, judge_transaction
 
-HERE, ELSEWHERE = ("orders", 0), ("orders", 1)
+HERE = ("orders", 0)
+ELSEWHERE = ("orders", 1)
 PRODUCER = ActiveProducer(7, 2, 0, 1_000, 12)
 NO_SUCH_PRODUCER = CoordinatorReport({}, None, None)
 

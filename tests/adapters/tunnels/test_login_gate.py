@@ -21,7 +21,8 @@ from ktui.adapters.tunnels.ssh import SshTunnel
 from ktui.adapters.tunnels.tunnel import TunnelError
 from tests.support.network.proxies import HttpConnect, Socks
 
-MINUTE, DAY = 60, 86_400
+MINUTE = 60
+DAY = 86_400
 BROKER = Address("b.invalid", 9092)
 MAKE = LoginBackoff.__init__
 SSH = """#!/bin/sh
@@ -83,7 +84,8 @@ def test_rejected_proxy_credentials_are_sent_at_most_three_times(
 def test_ssh_stops_retrying_after_three_authentication_failures(
     ssh_error: str, expected: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    program, clock = tmp_path / "ssh", Clock()
+    program = tmp_path / "ssh"
+    clock = Clock()
     program.write_text(SSH)
     program.chmod(0o755)
     (tmp_path / "ssh.says").write_text(ssh_error)

@@ -72,7 +72,8 @@ async def reconnected(connector: ConnectionOpener, address: Address) -> Connecti
 
 async def test_all_connections_share_one_ssh_session(server: Sshd, tmp_path: Path) -> None:
     """The user's ControlMaster settings are ignored, and names resolve at the far end."""
-    stub, there = Stub(responses={METADATA: b"\0answer" * 100_000}), connector(server)
+    stub = Stub(responses={METADATA: b"\0answer" * 100_000})
+    there = connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
         opened = await asyncio.gather(*(there.open(broker, timeout_s=20) for _ in range(5)))
@@ -100,7 +101,8 @@ async def test_pending_request_fails_when_the_broker_closes_a_connection_tunnele
 ) -> None:
     """The close is detected even while a response is pending."""
     request_seen = asyncio.Event()
-    stub, there = Stub(responses={METADATA: lambda request: request_seen.set()}), connector(server)
+    stub = Stub(responses={METADATA: lambda request: request_seen.set()})
+    there = connector(server)
     async with running(stub):
         connection = await there.open(Address(NAMES[0], stub.address.port), timeout_s=20)
         waiting = asyncio.create_task(connection.exchange(REQUEST))
@@ -117,7 +119,8 @@ async def test_the_tunnel_reconnects_after_an_ssh_server_outage(
 ) -> None:
     """Tunnelled connections close before the ssh process exits, long before on a busy machine."""
     monkeypatch.setenv("LINGER_S", linger_s)
-    stub, there = Stub(responses={METADATA: b"\0answer"}), connector(server)
+    stub = Stub(responses={METADATA: b"\0answer"})
+    there = connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
         connection = await there.open(broker, timeout_s=20)
@@ -206,7 +209,8 @@ async def test_ssh_askpass_supplies_the_passphrase_without_a_terminal(
 ) -> None:
     server.lock_key("open sesame")
     monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
-    stub, there = Stub(), connector(server)
+    stub = Stub()
+    there = connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
         assert "Permission denied" in await refusal(there, broker)
@@ -220,7 +224,8 @@ async def test_second_connection_attempt_succeeds_after_the_first_timed_out_on_a
     server: Sshd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("SLOW_S", "1")
-    stub, there = Stub(), connector(server)
+    stub = Stub()
+    there = connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
         with pytest.raises(ConnectError) as caught:

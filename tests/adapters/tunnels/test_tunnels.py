@@ -256,7 +256,8 @@ async def test_https_through_a_tunnel_verifies_the_server_hostname(
 
 async def test_address_override_for_host_and_port_wins_over_an_override_for_the_host_alone() -> None:
     """Overrides serve existing port forwards."""
-    one, other = Stub(responses={METADATA: b"\0one"}), Stub(responses={METADATA: b"\0other"})
+    one = Stub(responses={METADATA: b"\0one"})
+    other = Stub(responses={METADATA: b"\0other"})
     async with running(one, other):
         places = {
             "k.invalid": ("127.0.0.1", one.address.port),

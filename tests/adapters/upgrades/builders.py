@@ -45,7 +45,8 @@ def node(
     source: ConfigSource = ConfigSource.STATIC,
 ) -> Node:
     """Return a controller if the ID is over 100, or else a broker. Without a `level`, it is in ZooKeeper mode."""
-    is_controller, values = node_id > 100, settings or {}
+    is_controller = node_id > 100
+    values = settings or {}
     ranges = api_ranges(release, on_zookeeper=level is None, is_controller=is_controller)
     finalized = {} if level is None else {"metadata.version": level}
     defaults = {"min.insync.replicas": "1", "inter.broker.protocol.version": "3.9-IV0"}

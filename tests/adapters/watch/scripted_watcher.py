@@ -66,7 +66,9 @@ class ScriptedWatcher(ClusterWatcher):
         now: float = NOW,
         **more: Any,
     ) -> None:
-        self.now, self.news, self.messages = now, list[Alert](), list[str]()
+        self.now = now
+        self.news = list[Alert]()
+        self.messages = list[str]()
         target = cast(Any, None)
         super().__init__(
             WatchConfig(
@@ -98,7 +100,8 @@ class ScriptedWatcher(ClusterWatcher):
             judge = ProblemDetector()
             judge.limits = self.script.limits
             shown = ClusterState(shown, problems=judge.check(shown, now=self.now))
-        self.script.picture, before = shown, len(self.news)
+        self.script.picture = shown
+        before = len(self.news)
         for _ in range(0, seconds, 10):
             super().tick(self.now)
             self.now += 10

@@ -135,7 +135,9 @@ async def test_restarted_watcher_does_not_retry_rejected_credentials_or_resend_t
 ) -> None:
     monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)
     monkeypatch.setattr("ktui.adapters.watch.auth_failures.LOGIN_BACKOFFS_S", (3_600.0, 3_600.0))
-    cluster, file, alerts = Cluster("right", brokers=3), tmp_path / "client.properties", list[Alert]()
+    cluster = Cluster("right", brokers=3)
+    file = tmp_path / "client.properties"
+    alerts = list[Alert]()
     await asyncio.to_thread(file.write_text, PLAIN)
     async with running(*cluster.nodes):
         target = ConnectionConfig(tuple(node.address for node in cluster.nodes), command_config=str(file))
@@ -162,7 +164,8 @@ async def test_watcher_that_never_connected_reloads_a_corrected_properties_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, incomplete: str
 ) -> None:
     monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)
-    cluster, file = Cluster("right", brokers=1), tmp_path / "client.properties"
+    cluster = Cluster("right", brokers=1)
+    file = tmp_path / "client.properties"
     await asyncio.to_thread(file.write_text, incomplete)
     async with running(*cluster.nodes):
         target = ConnectionConfig((cluster.nodes[0].address,), command_config=str(file), timeout_s=1)

@@ -44,10 +44,8 @@ def test_health_history_drops_periods_that_ended_more_than_a_day_ago() -> None:
 def test_profile_name_cannot_make_the_health_history_file_escape_the_state_directory(
     name: str, tmp_path: Path
 ) -> None:
-    memory, day = (
-        WatchStateStore(name, tmp_path),
-        HealthHistory().with_observation(5, HealthState.AMBER, "broker-missing:3", "broker 3"),
-    )
+    memory = WatchStateStore(name, tmp_path)
+    day = HealthHistory().with_observation(5, HealthState.AMBER, "broker-missing:3", "broker 3")
     os.close(memory.claim())
     assert memory.write(FILE, day.document())
     assert read_health_history(name, tmp_path) == day

@@ -49,14 +49,17 @@ class ScriptedCluster(RecordedCluster):
     """The group `g`. With `has_marker`, a partition that has gone quiet ends in a transaction marker."""
 
     def __init__(self, commits, ends, members, *, has_marker: bool = False) -> None:
-        self.names, self._keys, self._snapshots = ("g",), {"g": list(commits)}, {}
+        self.names = ("g",)
+        self._keys = {"g": list(commits)}
+        self._snapshots = {}
         self._series = {
             "groups": {"g": [(0, ("CLASSIC", "STABLE" if members else "EMPTY", members))]},
             "commits": commits,
             "ends": ends,
             "starts": {key: [(0, 0)] for key in ends},
         }
-        self._has_marker, self.fetched_at = has_marker, []
+        self._has_marker = has_marker
+        self.fetched_at = []
 
     def first_record(self, at: PartitionOffset) -> FirstRecord:
         self.fetched_at.append(time.monotonic())

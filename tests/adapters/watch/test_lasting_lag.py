@@ -36,7 +36,8 @@ def test_alert_resolves_only_after_a_lasting_recovery(kind: ProblemKind) -> None
 def test_allowance_can_only_raise_the_lag_that_holds_an_alert(
     allowance_s: float, behind_s: float, is_held: bool
 ) -> None:
-    group, limits = lagging(behind_s, 1).groups.details["g"], ProblemLimits((("g", allowance_s),))
+    group = lagging(behind_s, 1).groups.details["g"]
+    limits = ProblemLimits((("g", allowance_s),))
     assert is_still_lagging(ProblemKind.GROUP_BEHIND, group, limits) is is_held
 
 

@@ -31,7 +31,9 @@ LIMITS: Final = ProblemLimits(
     tuple((name, minutes * MINUTE) for name, minutes in LOOKALIKES.items()),
     always_running=("dead-*", "checkpoints"),
 )
-STUCK, GONE, SLOW = ("group-stuck", "red", 5), ("group-behind", "red", 11), ("group-behind", "amber", 12)
+STUCK = ("group-stuck", "red", 5)
+GONE = ("group-behind", "red", 11)
+SLOW = ("group-behind", "amber", 12)
 WANTED: Final = {
     "poison-record": STUCK,
     "open-transaction": ("open-transaction", "amber", 5),
@@ -159,7 +161,8 @@ def last_state(directory: Path, start: float, end: float, *names: str) -> Cluste
 def test_topic_that_nobody_reads_is_a_note_and_does_not_decide_the_state(tmp_path, name, status) -> None:
     state = last_state(tmp_path, 500, 600, name)
 
-    (note,), detail = state.problems.problems, state.groups.details[name]
+    (note,) = state.problems.problems
+    detail = state.groups.details[name]
     assert (note.severity, note.reason) == (Severity.NOTE, f"{name}.other")
     assert status_cell(detail).text == status
     assert is_behind(detail) == (time_lag_cell(detail).value > 30) == (status == "catching up")
@@ -195,7 +198,8 @@ def test_group_that_keeps_up_or_catches_up_is_never_listed(tmp_path: Path, monke
         "streams",
         "marker-tail",
     )
-    listed, check = set(), ProblemDetector.check
+    listed = set()
+    check = ProblemDetector.check
 
     def note_problems(*args, **options):
         found = check(*args, **options)
@@ -255,7 +259,8 @@ def test_group_that_reads_one_partition_after_another_is_not_said_to_have_stoppe
 
 
 def test_allowance_does_not_declare_that_a_group_must_run(tmp_path: Path) -> None:
-    limits, run = ProblemLimits((("*", 5 * MINUTE),)), WatcherRun(0, END_AT, 30, True)
+    limits = ProblemLimits((("*", 5 * MINUTE),))
+    run = WatcherRun(0, END_AT, 30, True)
     assert replay(RecordedCluster("dead-memberless", "dead-before-start"), limits, tmp_path, run)[0] == []
 
 

@@ -152,7 +152,9 @@ def test_restarted_watcher_does_not_downgrade_a_connector_alert_while_group_lag_
 async def test_delivered_alerts_are_not_sent_again_after_the_watcher_crashes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    pager, writes, write = Pager(), list[str](), WatchStateStore.write
+    pager = Pager()
+    writes = list[str]()
+    write = WatchStateStore.write
     with ScriptedWatcher(pager) as watcher:
         watcher.show(failed_disks(40), 60)
         monkeypatch.setattr(WatchStateStore, "write", lambda *args: writes.append(args[1]) or write(*args))
@@ -182,7 +184,8 @@ async def test_delivered_alert_is_not_resent_after_a_restart_even_if_the_deliver
 
 
 async def test_alerts_are_queued_until_the_file_with_the_receiver_address_becomes_readable() -> None:
-    pager, is_readable = Pager(), False
+    pager = Pager()
+    is_readable = False
 
     def load() -> Receiver:
         if not is_readable:
@@ -202,7 +205,8 @@ async def test_alerts_are_queued_until_the_file_with_the_receiver_address_become
 
 
 async def test_watcher_restores_alerts_and_health_history_saved_by_the_first_ktui_release() -> None:
-    directory, pager = WatchStateStore("prod").directory, Pager()
+    directory = WatchStateStore("prod").directory
+    pager = Pager()
     shutil.copytree(RELEASED_STATE, directory)
     assert [one.key for one in read_health_history("prod").stretches] == [
         "under-min-isr:test-1",
@@ -227,7 +231,8 @@ async def test_watcher_restores_alerts_and_health_history_saved_by_the_first_ktu
 
 @pytest.mark.parametrize("is_restarted", [False, True])
 def test_cluster_id_change_fires_an_alert_that_resolves_after_an_hour(is_restarted: bool) -> None:
-    old, new = replace(small(), cluster_id="old-id"), replace(small(), cluster_id="new-id")
+    old = replace(small(), cluster_id="old-id")
+    new = replace(small(), cluster_id="new-id")
     with ExitStack() as stack:
         watcher = stack.enter_context(ScriptedWatcher())
         assert watcher.show(old, 60) == []
@@ -249,7 +254,9 @@ def test_cluster_id_change_fires_no_alert_if_cluster_mismatch_is_on_the_ignore_l
 
 def test_wall_clock_jump_does_not_shorten_an_alert_pending_period(monkeypatch: pytest.MonkeyPatch) -> None:
     async def alert_times() -> list[float]:
-        began, steps, times = time.monotonic(), [0.0], []
+        began = time.monotonic()
+        steps = [0.0]
+        times = []
         monkeypatch.setattr(time, "time", lambda: NOW + time.monotonic() - began + steps[-1])
         with ScriptedWatcher() as watcher:
             monkeypatch.setattr(ScriptedWatcher, "tick", ClusterWatcher.tick)

@@ -198,7 +198,8 @@ def test_deleting_a_topic_config_znode_emits_no_config_change_event() -> None:
 
 @pytest.mark.parametrize("data", [b"", b"[]", b'{"acls":{}}', b'{"acls":[1]}'])
 def test_last_known_acls_are_kept_if_an_acl_znode_becomes_malformed(data: bytes) -> None:
-    branch, path = AclBranch(), "/kafka-acl/Topic/a"
+    branch = AclBranch()
+    path = "/kafka-acl/Topic/a"
     branch.update(path, ZNode(b'{"acls":[{"principal":"User:a"}]}', 0, 1, 1))
     with pytest.raises(UnreadableNodeError):
         branch.update(path, ZNode(data, 1, 1, 2))

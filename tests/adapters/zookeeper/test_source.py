@@ -186,7 +186,8 @@ async def test_broker_is_listed_only_while_it_is_registered_in_zookeeper(
     await watched.until(lambda: [broker.id for broker in watched.of(BrokersChanged)[-1].brokers] == [1, 3])
     watched.tree.broker(2, timestamp="1800000000000")
     await watched.until(lambda: len(watched.of(BrokersChanged)[-1].brokers) == 3)
-    event, node = watched.of(BrokersChanged)[-1], watched.tree.nodes["/brokers/ids/2"]
+    event = watched.of(BrokersChanged)[-1]
+    node = watched.tree.nodes["/brokers/ids/2"]
     assert event.brokers[1].registered_at == 1_800_000_000.0
     assert (event.stamp.happened_at, event.stamp.position) == (node.written_at, node.czxid)
     assert watched.of(BrokersChanged)[-2].stamp.happened_at is None

@@ -17,7 +17,8 @@ from tests.adapters.zookeeper.tree import WRITTEN_AT_MS, Tree
 from tests.adapters.zookeeper.watched import Watched
 
 TREES = ("/brokers/topics", "/config", "/kafka-acl", "/kafka-acl-extended", "/feature")
-TOPICS, ROWS = 100, 20
+TOPICS = 100
+ROWS = 20
 SMALL_PARTS = 6
 """The in-flight requests for small znodes, in addition to the pipeline's requests."""
 
@@ -64,7 +65,8 @@ async def test_idle_zookeeper_source_sends_no_requests_after_setting_its_recursi
 
 
 async def test_one_znode_change_causes_one_request_and_one_event(big: Watched) -> None:
-    request_count, event_count = big.session.received["many"], len(big.events)
+    request_count = big.session.received["many"]
+    event_count = len(big.events)
     big.tree.state("t007", 3, 2, [2, 3], epoch=1)
     await big.until(lambda: len(big.events) > event_count)
     assert big.session.received["many"] == request_count + 1
@@ -76,7 +78,8 @@ async def test_one_znode_change_causes_one_request_and_one_event(big: Watched) -
 
 
 async def test_burst_of_znode_changes_is_read_in_bulk_without_loss_or_duplicates(big: Watched) -> None:
-    request_count, event_count = big.session.received["many"], len(big.events)
+    request_count = big.session.received["many"]
+    event_count = len(big.events)
     big.session.most_open = 0
     for row in range(ROWS):
         for number in range(TOPICS):

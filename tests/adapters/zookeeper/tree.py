@@ -56,7 +56,8 @@ class Tree:
         parent = path.rpartition("/")[0] or "/"
         if held is None and path != "/" and parent not in self.nodes:
             self.put(parent)
-        at, below = WRITTEN_AT_MS + self.zxid, held.pzxid if held else self.zxid
+        at = WRITTEN_AT_MS + self.zxid
+        below = held.pzxid if held else self.zxid
         self.nodes[path] = ZNode(raw, held.version + 1 if held else 0, czxid, self.zxid, 0, at, below)
         if held is None and path != "/":
             self._child_changed(parent)
@@ -184,7 +185,8 @@ class FakeSession:
 
     def become(self, state: SessionState, failure: ConnectError | None = None) -> None:
         if self.state is not SessionState.ENDED:
-            self.state, self.failure = state, failure
+            self.state = state
+            self.failure = failure
             if state is not SessionState.CONNECTED:
                 self._watched.clear()
                 self._trees.clear()

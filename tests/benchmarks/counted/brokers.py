@@ -72,7 +72,8 @@ class BusyCluster(SimulatedCluster):
 
     def serve(self, broker: int, frame: bytes, now: float) -> tuple[float, bytes]:
         """Return the time until the response arrives, and the response."""
-        self._at, self.wait_s = EPOCH + now + self.round_trip_s / 2, 0.0
+        self._at = EPOCH + now + self.round_trip_s / 2
+        self.wait_s = 0.0
         request = broker, frame[:4] + frame[8:]
         body = self._responses.get(request) or self._respond(broker, frame)[4:]
         if int.from_bytes(frame[:2]) not in _CHANGING:
@@ -140,8 +141,10 @@ class BusyCluster(SimulatedCluster):
 
     def _list_offsets(self, request: Any, broker: int) -> Values:
         def find(name: str, partition: Any) -> Values:
-            log, wanted = self._logs[name][partition.partition_index], partition.timestamp
-            end, values = log.end(self._at), {"partition_index": partition.partition_index}
+            log = self._logs[name][partition.partition_index]
+            wanted = partition.timestamp
+            end = log.end(self._at)
+            values = {"partition_index": partition.partition_index}
             if wanted in (-1, -2, -4):  # latest, earliest, earliest local
                 return {**values, "offset": end if wanted == -1 else 0}
             offset = end - 1 if wanted == -3 else log.end(wanted / 1_000)

@@ -42,7 +42,8 @@ class Limits:
     """The accepted costs and recorded gains in a directory. Those that name another release are ignored."""
 
     def __init__(self, directory: Path, release: str) -> None:
-        self._release, self._gains_file = release, directory / "gains.json"
+        self._release = release
+        self._gains_file = directory / "gains.json"
         self.gains = json.loads(self._gains_file.read_text()).get(release, {})
         self.accepted = {
             (scenario, metric): (limit, entry["reason"])
@@ -53,7 +54,8 @@ class Limits:
 
     def compare(self, scenario: str, new: Mapping[str, int], old: Mapping[str, int]) -> Iterator[Comparison]:
         for metric, count in new.items():
-            floor, gain = FLOORS.get(metric, 0.5), self.gains.get(scenario, {}).get(metric, 1)
+            floor = FLOORS.get(metric, 0.5)
+            gain = self.gains.get(scenario, {}).get(metric, 1)
             limit, reason = self.accepted.get((scenario, metric), (TOLERANCE * gain, ""))
             yield Comparison(
                 scenario, metric, count, max(count, floor) / max(old[metric], floor), limit, reason

@@ -76,7 +76,8 @@ class GrowingLog:
 
     def end(self, at: float) -> int:
         second = floor(at - CREATED_AT)
-        first, last = _written(self.rate, second), _written(self.rate, second + 1)
+        first = _written(self.rate, second)
+        last = _written(self.rate, second + 1)
         return int(first + (last - first) * (at - CREATED_AT - second))
 
     def timestamp(self, offset: int) -> int:
@@ -138,7 +139,8 @@ def stored_topic(
     All batches are repeated, except that with the lowest numbers, which comes last.
     """
     partitions: list[list[SampleRecord]] = [[], [], []]
-    number, each = 0, records // 3
+    number = 0
+    each = records // 3
     while min(map(len, partitions)) < each:
         chosen = partitions[(murmur2(key(number)) & 0x7FFFFFFF) % 3]
         chosen.append(SampleRecord(len(chosen), int(1_000 * CREATED_AT), key(number), value(number), []))

@@ -51,7 +51,8 @@ class Network:
         return min((self._connections[sock].responses[0][0] for sock in writable), default=inf)
 
     def _read(self, sock: socket.socket, now: float) -> None:
-        connection, data = self._connections[sock], b""
+        connection = self._connections[sock]
+        data = b""
         with suppress(ConnectionError):
             data = sock.recv(1 << 20)
         if not data:
@@ -59,7 +60,8 @@ class Network:
             sock.close()
         connection.received += data
         while len(connection.received) >= (end := 4 + int.from_bytes(connection.received[:4])):
-            frame, connection.received = connection.received[4:end], connection.received[end:]
+            frame = connection.received[4:end]
+            connection.received = connection.received[end:]
             delay_s, response = self._cluster.serve(connection.broker, frame, now)
             connection.responses.append((now + delay_s, memoryview(len(response).to_bytes(4) + response)))
             self.totals["requests"] += 1

@@ -27,7 +27,8 @@ Counts = dict[str, int]
 Scenario = Callable[["Process"], Counts]
 """A function that does some work, checks its result and returns its counts."""
 
-COLUMNS, LINES = 120, 40
+COLUMNS = 120
+LINES = 40
 KEY_INTERVAL_S: Final = 0.1
 VIRTUAL_LIMIT_S: Final = 60
 REAL_LIMIT_S: Final = 900
@@ -61,12 +62,16 @@ class Process(ExitStack):
 
     def __init__(self, python: Path, cluster: BusyCluster, mode: Mode = "calls") -> None:
         super().__init__()
-        self._python, self.cluster, self._mode = python, cluster, mode
+        self._python = python
+        self.cluster = cluster
+        self._mode = mode
         self.home = Path(self.enter_context(TemporaryDirectory(prefix="ktui-bench-")))
         self.network = self.enter_context(closing(Network(cluster, self.home)))
         self._screen = pyte.Screen(COLUMNS, LINES)
         self._emulator = pyte.ByteStream(self._screen)
-        self._drawn_bytes, self._input, self._text = 0, list[str](), ""
+        self._drawn_bytes = 0
+        self._input = list[str]()
+        self._text = ""
         # The console holds frames back until the terminal has reported its cursor.
         self._screen.write_process_input = self._input.append
 
@@ -109,7 +114,8 @@ class Process(ExitStack):
     ) -> Iterator[Counts]:
         """Provide a dictionary that has the block's counts once the block has ended."""
         counts: Counts = {}
-        before, began = self._totals(traffic), self._now
+        before = self._totals(traffic)
+        began = self._now
         yield counts
         before["longest callback"] = 0
         counts |= {name: total - before.get(name, 0) for name, total in self._totals(traffic).items()}
@@ -146,7 +152,8 @@ class Process(ExitStack):
 
     def run(self, *arguments: str, codes: Container[int] = (0,)) -> str:
         """Run a ktui command, check its exit code and return its output."""
-        actual, output = self.call("ktui", *arguments), self._output.read()
+        actual = self.call("ktui", *arguments)
+        output = self._output.read()
         self.check(actual in codes, f"exit code {codes}, but got {actual} after {output[-500:]!r}")
         return output
 

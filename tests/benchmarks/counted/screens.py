@@ -7,7 +7,11 @@ from typing import Final
 from tests.benchmarks.counted.brokers import BOOTSTRAP, PARTITIONS, RATE, topic_name
 from tests.benchmarks.counted.process import Counts, Process, Scenario
 
-DOWN, PAGE_DOWN, ENTER, ESCAPE, BACKSPACE = "\x1b[B", "\x1b[6~", "\r", "\x1b[27u", "\x7f"
+DOWN = "\x1b[B"
+PAGE_DOWN = "\x1b[6~"
+ENTER = "\r"
+ESCAPE = "\x1b[27u"
+BACKSPACE = "\x7f"
 SETTLING_S: Final = 20
 IDLE_S: Final = 15
 _TOP_RATES: Final = "|".join(str(PARTITIONS * RATE + error) for error in range(-15, 16))

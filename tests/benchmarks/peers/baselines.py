@@ -98,7 +98,8 @@ def compare_offsets(figures: Figures) -> None:
     sweep = Sweep(NEWEST, PARTITIONS_A_TOPIC)
     sweep.run()
     sweep.run()
-    ours, baseline = [], []
+    ours = []
+    baseline = []
     for _ in range(5):
         began = time.monotonic()
         sweep.run()
@@ -113,7 +114,8 @@ def seconds_to_receive(answers: Sequence[bytes]) -> float:
     source, sink = socket.socketpair()
     with source, sink:
         sending = threading.Thread(target=source.sendall, args=(b"".join(answers),))
-        room, left = bytearray(PART), sum(map(len, answers))
+        room = bytearray(PART)
+        left = sum(map(len, answers))
         began = time.monotonic()
         sending.start()
         while left:

@@ -143,7 +143,9 @@ def _note_trials(figures: Figures, trials: Sequence[Trial]) -> None:
 
 def _session(tool: Tool, cluster: BenchCluster) -> dict[str, Value]:
     with _settled_console(tool, cluster) as terminal:
-        memory, idle, keys = _memory_mb(terminal.pid), _idle_percent(terminal.pid), _key_latencies(terminal)
+        memory = _memory_mb(terminal.pid)
+        idle = _idle_percent(terminal.pid)
+        keys = _key_latencies(terminal)
     return {
         "memory": memory,
         "idle": idle,
@@ -231,7 +233,9 @@ def _idle_percent(pid: int) -> float:
     def spent() -> float:
         return sum(sum(process.cpu_times()[:2]) for process in _process_tree(pid))
 
-    before, began, speeds = spent(), time.monotonic(), []
+    before = spent()
+    began = time.monotonic()
+    speeds = []
     while time.monotonic() < began + IDLE_S:
         time.sleep(1)
         speeds.append(speed(0.05))  # It may change from one second to the next.

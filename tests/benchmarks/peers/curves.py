@@ -11,9 +11,16 @@ from typing import Any, Final
 from tests.benchmarks.peers.figures import BASELINE, ROWS
 from tests.benchmarks.peers.table import COLUMNS, format_number
 
-WIDTH, HEIGHT = 860, 420
-LEFT, RIGHT, TOP, BOTTOM = 70, 190, 50, 60
-PAGE, INK, MUTED, RULE = "#121212", "#dadada", "#9e9e9e", "#303030"
+WIDTH = 860
+HEIGHT = 420
+LEFT = 70
+RIGHT = 190
+TOP = 50
+BOTTOM = 60
+PAGE = "#121212"
+INK = "#dadada"
+MUTED = "#9e9e9e"
+RULE = "#303030"
 COLOURS: Final = {
     "ktui": "#5fafff",
     "kaskade": "#ffaf5f",
@@ -114,7 +121,8 @@ def _lines(drawn: Mapping[str, Points], across: _Axis, up: _Axis) -> Iterator[st
     for tool, points in sorted(drawn.items(), key=lambda item: up.at(item[1][-1][1])):
         positions = [(across.at(x), up.at(y)) for x, y in points]
         path = "L".join(f"{x:.1f} {y:.1f}" for x, y in positions)
-        colour, width = COLOURS[tool], 3 if tool == "ktui" else 2
+        colour = COLOURS[tool]
+        width = 3 if tool == "ktui" else 2
         yield f'<path d="M{path}" fill="none" stroke="{colour}" stroke-width="{width}"/>'
         yield from (
             f'<circle cx="{x:.1f}" cy="{y:.1f}" r="{width + 1}" fill="{colour}"/>' for x, y in positions

@@ -54,7 +54,9 @@ def _costs(process: psutil.Process, port: int, truth: Lags) -> dict[str, Value] 
         lambda: is_responding(port, "/") and lags(fetch(port, "/metrics")) == truth, FIRST_RESPONSE_S
     ):
         return None
-    before, began, waited_ms = sum(process.cpu_times()[:2]), time.monotonic(), []
+    before = sum(process.cpu_times()[:2])
+    began = time.monotonic()
+    waited_ms = []
     for number in range(1, SCRAPES + 1):
         time.sleep(max(0.0, began + number * SCRAPE_S - time.monotonic()))
         started = time.monotonic()
@@ -79,10 +81,12 @@ def make_groups(cluster: BenchCluster) -> Lags:
     assert cluster.sandbox is not None
     commit(cluster.sandbox, "group-000", cluster.first_topic, {0: 0})  # waits for the topic of the offsets
     settings: dict[str, Any] = {"bootstrap.servers": cluster.servers, "log_level": 0}
-    admin, producer = AdminClient(settings), Producer({**settings, "enable.idempotence": True})
+    admin = AdminClient(settings)
+    producer = Producer({**settings, "enable.idempotence": True})
     truth: Lags = {}
     for number in range(TOPICS):
-        group, topic = f"group-{number:03}", f"topic-{number:03}"
+        group = f"group-{number:03}"
+        topic = f"topic-{number:03}"
         offsets = [TopicPartition(topic, index, (number + index) % WRITTEN) for index in range(cluster.rows)]
         for one in offsets:
             labels = (f'consumergroup="{group}"', f'topic="{topic}"', f'partition="{one.partition}"')

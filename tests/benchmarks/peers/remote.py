@@ -41,7 +41,9 @@ def measure(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures, 
 
 def commands_by_row(cluster: BenchCluster) -> dict[str, dict[str, tuple[str, str, int]]]:
     """Return each tool's arguments by row, with a pattern and the number of times that it must be printed."""
-    topic, rows, consume = cluster.first_topic, cluster.rows, f"-C -t {SEARCHED} -e -q -K : {NO_PAUSES}"
+    topic = cluster.first_topic
+    rows = cluster.rows
+    consume = f"-C -t {SEARCHED} -e -q -K : {NO_PAUSES}"
     return {
         "remote_status": {"ktui": ("status", "^Partitions ", 1)},
         "remote_topics": {

@@ -78,7 +78,8 @@ def timed(words: Words, directory: Path) -> tuple[int, RunCost]:
         process = subprocess.Popen(
             words, cwd=directory, env=env, stdin=subprocess.DEVNULL, stdout=file, stderr=file, process_group=0
         )
-    watched, most = psutil.Process(process.pid), 0
+    watched = psutil.Process(process.pid)
+    most = 0
     try:
         while process.returncode is None and time.monotonic() - began <= WAIT_S:
             with contextlib.suppress(psutil.Error):

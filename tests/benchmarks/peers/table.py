@@ -51,7 +51,8 @@ def lines(document: Mapping[str, Any]) -> Iterator[str]:
 
 def _introduction(document: Mapping[str, Any]) -> Iterator[str]:
     """Yield the date, the machine and the tool versions."""
-    machine, tools = document["machine"], document["tools"]
+    machine = document["machine"]
+    tools = document["tools"]
     slower = machine["slower_than_a_usual_core"]
     speed = f"{slower:.2g} times slower" if slower > 1 else f"{1 / slower:.2g} times faster"
     yield f"Measured on {document['made']} with {machine['cores']} cores ({machine['system']}), each"

@@ -155,7 +155,8 @@ def test_partial_run_keeps_only_results_of_the_same_version(tmp_path, version, k
 
 
 def test_manual_shows_the_stored_results() -> None:
-    page, stored = PAGE.read_text("utf-8"), json.loads(FIGURES.read_text("utf-8"))
+    page = PAGE.read_text("utf-8")
+    stored = json.loads(FIGURES.read_text("utf-8"))
     assert published(stored) == stored
     assert with_figures(page, headlines(stored)) == page
 

@@ -39,7 +39,8 @@ class Interval(NamedTuple):
 
 def median_interval(ratios: Sequence[float]) -> Interval:
     """Return the interval of the sign test, which assumes no distribution and so tolerates stalls of the machine."""
-    ordered, count = sorted(ratios), len(ratios)
+    ordered = sorted(ratios)
+    count = len(ratios)
     tails = accumulate(comb(count, below) / 2**count for below in range(count))
     rank = sum(2 * tail <= 1 - CONFIDENCE for tail in tails)
     low, high = (ordered[rank - 1], ordered[-rank]) if rank else (0.0, inf)

@@ -17,7 +17,9 @@ class Machine:
     """A machine whose speed drifts, and which stalls in one run of fifty."""
 
     def __init__(self, seed, noise):
-        self.random, self.noise, self.slowness = Random(seed), noise, 1.0
+        self.random = Random(seed)
+        self.noise = noise
+        self.slowness = 1.0
 
     def run(self, seconds):
         self.slowness *= self.random.lognormvariate(0, 0.02)

@@ -98,7 +98,8 @@ def offset_ranges(cluster: BenchCluster, topic: str) -> list[tuple[int, int]]:
 def restore(cluster: BenchCluster) -> Iterator[Measure]:
     def measure(tool: Tool) -> float:
         # A release need not read the backups of a later version.
-        file, copy = Path(directory, f"{tool.version}.gz"), f"restored-{uuid4().hex[:8]}"
+        file = Path(directory, f"{tool.version}.gz")
+        copy = f"restored-{uuid4().hex[:8]}"
         if not file.exists():
             back_up(tool, cluster, topic, file)
         options = ("--as", copy, "--execute", "--json", "-b", cluster.servers)

@@ -92,7 +92,8 @@ def _stalled(
     })  # fmt: skip
     try:
         consumer.assign(starts)
-        left, read_at = set(places), time.monotonic()
+        left = set(places)
+        read_at = time.monotonic()
         while left and time.monotonic() - read_at < (_TRY_S if left <= doubted else SERVER_PATIENCE_S):
             message = consumer.poll(0.1)
             if message is not None and message.error() is None:

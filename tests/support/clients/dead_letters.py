@@ -92,7 +92,8 @@ def read_all(servers: str, topic: str, isolation: str = "read_committed") -> lis
     })  # fmt: skip
     unread = set(consumer.list_topics(topic, SERVER_PATIENCE_S).topics[topic].partitions)
     consumer.assign([TopicPartition(topic, index, OFFSET_BEGINNING) for index in unread])
-    found, until = [], time.monotonic() + SERVER_PATIENCE_S
+    found = []
+    until = time.monotonic() + SERVER_PATIENCE_S
     try:
         while unread:
             assert time.monotonic() < until, f"partitions {unread} of {topic} were not read to their ends"

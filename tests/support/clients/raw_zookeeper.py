@@ -10,7 +10,8 @@ from itertools import islice
 from types import TracebackType
 from typing import Final, Self
 
-CREATE, MULTI = 1, 14
+CREATE = 1
+MULTI = 14
 ANYONE: Final = struct.pack("!ii", 1, 31) + struct.pack("!i5si6s", 5, b"world", 6, b"anyone")
 SESSION_MS: Final = 30_000
 NODES_A_MULTI: Final = 1_000

@@ -149,7 +149,8 @@ class Readers:
             if is_new and now - committed_at >= habit.batch_s:
                 with contextlib.suppress(KafkaException):
                     consumer.commit(asynchronous=False)
-                committed_at, is_new = now, False
+                committed_at = now
+                is_new = False
             if self.read[group] == habit.stops_after:
                 self._stay(leaves)
                 return
@@ -209,7 +210,8 @@ class Readers:
             if is_new and now - committed_at >= habit.batch_s:
                 with contextlib.suppress(KafkaError):
                     await consumer.commit()
-                committed_at, is_new = now, False
+                committed_at = now
+                is_new = False
             if stays is not None and self.read[group] == habit.stops_after:
                 stays.is_away = True
                 await asyncio.Event().wait()

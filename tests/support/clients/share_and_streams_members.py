@@ -13,9 +13,13 @@ from kio.static.primitive import i32Timedelta
 from tests.adapters.client.connections.scripted_link import build_entity
 from tests.support.clusters.simulated_brokers import ControllerSocket
 
-SHARE_HEARTBEAT, SHARE_FETCH, SHARE_ACKNOWLEDGE, STREAMS_HEARTBEAT = 76, 78, 79, 88
+SHARE_HEARTBEAT = 76
+SHARE_FETCH = 78
+SHARE_ACKNOWLEDGE = 79
+STREAMS_HEARTBEAT = 88
 _VERSIONS: Final = {SHARE_HEARTBEAT: 1, SHARE_FETCH: 1, SHARE_ACKNOWLEDGE: 1, STREAMS_HEARTBEAT: 0}
-_ACCEPT, _REJECT = 1, 3
+_ACCEPT = 1
+_REJECT = 3
 
 
 def send_request(broker: ControllerSocket, api_key: int, **values: Any) -> Any:

@@ -74,7 +74,8 @@ class SteadyProducers:
 
 class _Topic:
     def __init__(self, name: str, rate: float) -> None:
-        self.name, self.rate = name, rate
+        self.name = name
+        self.rate = rate
         self.sent = self.acknowledged = 0
 
     def on_delivery(self, error: Any, _message: object) -> None:

@@ -59,7 +59,8 @@ class UnhealthyGroups:
         self.servers = servers
         self._client = Librdkafka(servers)
         self._admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
-        self._readers, self._writers = Readers(servers), Writers(servers)
+        self._readers = Readers(servers)
+        self._writers = Writers(servers)
         self._stack = ExitStack()
         self._topics: list[str] = []
         self._open: list[Transaction] = []

@@ -22,7 +22,8 @@ Values = Mapping[str, Any]
 _FORWARDED: Final = (ApiKey.CREATE_TOPICS, ApiKey.DELETE_TOPICS, ApiKey.DESCRIBE_QUORUM)
 _DEFAULTS: Final = {"cleanup.policy": "delete", "retention.ms": "-1", "max.message.bytes": "1048588"}
 _TOPIC_RESOURCE: Final = 2
-_TOPIC_SOURCE, _DEFAULT_SOURCE = 1, 5
+_TOPIC_SOURCE = 1
+_DEFAULT_SOURCE = 5
 _PRODUCER_AND_SEQUENCE: Final = struct.Struct(">43xqhi")
 
 

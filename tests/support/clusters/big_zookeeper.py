@@ -107,7 +107,8 @@ class BigZooKeeper:
             yield from self._topic(topic)
 
     def _topic(self, topic: int) -> Iterator[tuple[str, bytes]]:
-        name, rows = topic_name(topic), range(self.partitions)
+        name = topic_name(topic)
+        rows = range(self.partitions)
         assigned = {str(row): replicas_of(topic, row) for row in rows}
         held = {"version": 3, "partitions": assigned, "adding_replicas": {}, "removing_replicas": {}}
         yield f"/brokers/topics/{name}", json.dumps(held, separators=(",", ":")).encode()

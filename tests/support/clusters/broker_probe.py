@@ -20,7 +20,8 @@ _REQUEST: Final = re.compile(r"Completed request:(\{.*\})\n")
 
 class BrokerProbe:
     def __init__(self, sandbox: Sandbox, broker: int = 1) -> None:
-        status, name = sandbox.status(), f"broker-{broker}"
+        status = sandbox.status()
+        name = f"broker-{broker}"
         (self.pid,) = (node.pid for node in status.nodes if node.name == name and node.pid)
         self._broker = broker
         self._servers = status.bootstrap_servers

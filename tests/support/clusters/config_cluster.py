@@ -12,7 +12,11 @@ from tests.support.clusters.admin_cluster import AdminCluster, Values
 
 DAY_MS: Final = 86_400_000
 _TOPIC_RESOURCE: Final = 2
-_TOPIC, _BROKER, _CLUSTER, _STATIC, _DEFAULT = 1, 2, 3, 4, 5
+_TOPIC = 1
+_BROKER = 2
+_CLUSTER = 3
+_STATIC = 4
+_DEFAULT = 5
 _DELETE: Final = 1
 _INHERITED: Final = {
     "retention.ms": ("log.retention.ms", str(7 * DAY_MS)),

@@ -54,13 +54,15 @@ class FaultyCluster:
     @property
     def picture(self) -> ClusterState:
         """Return the state that the console would receive."""
-        reducer, now = self.scripted.reducer, self.scripted.now
+        reducer = self.scripted.reducer
+        now = self.scripted.now
         rates = self.rates.snapshot(now, now, own=None, active_period_s=1.0)
         return precompute_totals(ClusterState(reducer.snapshot, rates, timeline=reducer.timeline.view))
 
     def fault(self, number: int) -> None:
         """Make a broker fail, return, catch up and lead again. The controller fails over too."""
-        scripted, broker = self.scripted, BROKERS[number % len(BROKERS)]
+        scripted = self.scripted
+        broker = BROKERS[number % len(BROKERS)]
         others = [each for each in BROKERS if each != broker]
         self._fail(broker, "connection refused")
         self._apply_topics([without(state, broker) for state in self._topics])
@@ -87,7 +89,8 @@ class FaultyCluster:
 
     def _move_controller(self, to: int) -> None:
         self.epoch += 1
-        stamp, end = self.scripted.stamp(), int(self.scripted.now)
+        stamp = self.scripted.stamp()
+        end = int(self.scripted.now)
         voters = tuple(QuorumReplica(each, end, 0, 0.1) for each in BROKERS)
         self.scripted.apply(
             ControllerChanged(stamp, Controller(to, self.epoch, "quorum")),

@@ -106,7 +106,8 @@ class Foreign(StubLink):
         key, version, correlation = struct.unpack_from(">hhi", frame)
         (length,) = struct.unpack_from(">h", frame, 8)
         at = 10 + max(length, 0)
-        request_type, response_type = load_request_schema(key, version), load_response_schema(key, version)
+        request_type = load_request_schema(key, version)
+        response_type = load_response_schema(key, version)
         request, _ = entity_reader(request_type)(frame, at + request_type.__flexible__)
         self.received.append(key)
         values = {"throttle_time": timedelta(milliseconds=self.throttle_ms)}
@@ -121,7 +122,8 @@ class Foreign(StubLink):
         return struct.pack(">i", correlation) + (b"\0" if has_tags else b"") + stream.getvalue()
 
     def _all_brokers(self) -> list[dict[str, Any]]:
-        host, port = self.address.host, self.address.port
+        host = self.address.host
+        port = self.address.port
         return [
             {
                 "node_id": b,

@@ -14,9 +14,20 @@ CREATE_TOPIC_POLICY: Final = "org/apache/kafka/server/policy/CreateTopicPolicy"
 ALTER_CONFIG_POLICY: Final = "org/apache/kafka/server/policy/AlterConfigPolicy"
 _VIOLATION: Final = "org/apache/kafka/common/errors/PolicyViolationException"
 _OBJECT: Final = "java/lang/Object"
-_UTF8, _CLASS, _STRING, _METHOD, _NAME_AND_TYPE = 1, 7, 8, 10, 12
-_PUBLIC, _SUPER = 0x0001, 0x0020
-_ALOAD_0, _RETURN, _NEW, _DUP, _LDC, _INVOKESPECIAL, _ATHROW = 0x2A, 0xB1, 0xBB, 0x59, 0x12, 0xB7, 0xBF
+_UTF8 = 1
+_CLASS = 7
+_STRING = 8
+_METHOD = 10
+_NAME_AND_TYPE = 12
+_PUBLIC = 0x0001
+_SUPER = 0x0020
+_ALOAD_0 = 0x2A
+_RETURN = 0xB1
+_NEW = 0xBB
+_DUP = 0x59
+_LDC = 0x12
+_INVOKESPECIAL = 0xB7
+_ATHROW = 0xBF
 
 
 class Pool:

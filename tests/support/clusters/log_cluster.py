@@ -102,7 +102,8 @@ class FakePartition:
             attributes=attributes,
             producer_id=PRODUCER_ID if attributes and producer_id < 0 else producer_id,
         )
-        offsets, timestamps = range(made[0].offset, made[-1].offset + 1), [one.timestamp for one in made]
+        offsets = range(made[0].offset, made[-1].offset + 1)
+        timestamps = [one.timestamp for one in made]
         values = () if attributes & _CONTROL else [one.value for one in made]
         self.batches.append(StoredBatch(offsets, data, timestamps, max(timestamps), values))
 
@@ -238,7 +239,8 @@ class LogCluster:
     def move_leaders(self) -> None:
         """Move every partition to the next broker."""
         for log in (log for logs in self.topics.values() for log in logs):
-            log.leader, log.leader_epoch = log.leader % len(self.brokers) + 1, log.leader_epoch + 1
+            log.leader = log.leader % len(self.brokers) + 1
+            log.leader_epoch = log.leader_epoch + 1
 
     async def respond(self, broker: int, api: int, request: Any, timeout_s: float) -> Mapping[str, Any]:
         await asyncio.sleep(0)
@@ -310,7 +312,8 @@ class LogCluster:
             name = next((name for name, id in self.topic_ids.items() if id == topic.topic_id.bytes), None)
             identity = {"topic_id": topic.topic_id}
         else:
-            name, identity = topic.topic if topic.topic in self.topics else None, {"topic": topic.topic}
+            name = topic.topic if topic.topic in self.topics else None
+            identity = {"topic": topic.topic}
         parts = [
             {"partition_index": one.partition, **self._read(broker, name, one, request)}
             for one in topic.partitions
@@ -320,10 +323,12 @@ class LogCluster:
         return {"responses": [{**identity, "partitions": parts}]}
 
     def _read(self, broker: int, name: str | None, wanted: Any, request: Any) -> Mapping[str, Any]:
-        is_committed, wait_s = request.isolation_level, request.max_wait.total_seconds()
+        is_committed = request.isolation_level
+        wait_s = request.max_wait.total_seconds()
         if name is None:
             return {"error_code": ErrorCode.UNKNOWN_TOPIC_ID}
-        log, offset = self.topics[name][wanted.partition], wanted.fetch_offset
+        log = self.topics[name][wanted.partition]
+        offset = wanted.fetch_offset
         if name in self.denied:
             return {"error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED}
         if log.leader != broker:
@@ -358,7 +363,9 @@ def _address(broker: int) -> Address:
 class _FakeLink(StubLink):
     def __init__(self, cluster: LogCluster, broker: int, timeout_s: float) -> None:
         self.address = _address(broker)
-        self._cluster, self._broker, self._timeout_s = cluster, broker, timeout_s
+        self._cluster = cluster
+        self._broker = broker
+        self._timeout_s = timeout_s
 
     async def versions(self) -> Mapping[int, VersionRange]:
         return self._cluster.versions

@@ -81,7 +81,8 @@ class LogStorm:
 
     def _batch(self, values: Iterable[bytes]) -> bytes:
         values = list(values)
-        base, self._offset = self._offset, self._offset + len(values)
+        base = self._offset
+        self._offset = self._offset + len(values)
         return batch_bytes(values, base, at_ms=1_700_000_000_000)
 
 

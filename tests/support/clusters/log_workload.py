@@ -96,7 +96,8 @@ class LogWorkload:
 
     def move(self) -> None:
         """Reassign a partition to random replicas."""
-        rng, name = self._rng, self._rng.choice(self.names)
+        rng = self._rng
+        name = self._rng.choice(self.names)
         replicas = tuple(BrokerId(b) for b in rng.sample(self._brokers, min(2, len(self._brokers))))
         partition = move_request.ReassignablePartition(partition_index=i32(0), replicas=replicas)
         request = move_request.AlterPartitionReassignmentsRequest(

@@ -128,7 +128,10 @@ class Workload:
         is_identity: bool,
     ) -> None:
         self._is_identity = is_identity
-        self.source, self.target, self._prefix, self._rng = source, target, prefix, rng
+        self.source = source
+        self.target = target
+        self._prefix = prefix
+        self._rng = rng
         self.topics = {kind: f"{name}-{kind}" for kind in (*HEALTHY, *FAULTY)}
         self.groups: dict[str, tuple[str, int]] = {}
         """The kind of topic that each group consumes, and its offset."""
@@ -158,7 +161,8 @@ class Workload:
             "middle": offsets[30:-1],
             "end": offsets[-1:],
         }.items():
-            group, offset = f"{topic}-{place}-{self._prefix}group", self._rng.choice(choices) + 1
+            group = f"{topic}-{place}-{self._prefix}group"
+            offset = self._rng.choice(choices) + 1
             self.source.commit(group, topic, offset)
             self.groups[group] = kind, offset
 

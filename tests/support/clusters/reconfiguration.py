@@ -34,7 +34,8 @@ def zookeeper_client(sandbox: Sandbox) -> Iterator[KazooClient]:
 
 def roll_back_migration(sandbox: Sandbox) -> None:
     """Leave dual-write mode as Kafka's guide says. Each broker drops its migration settings at its next restart."""
-    state, directory = require_migration(sandbox), sandbox.status().data_dir
+    state = require_migration(sandbox)
+    directory = sandbox.status().data_dir
     (controller,) = state.nodes_with_role(Role.CONTROLLER)
     sandbox.inject_fault(FaultAction.KILL, controller.name)
     shutil.rmtree(node_data_dir(directory, controller))
@@ -46,8 +47,10 @@ def roll_back_migration(sandbox: Sandbox) -> None:
 
 def add_listener(sandbox: Sandbox, name: str) -> str:
     """Restart a broker with the listener EXTERNAL, and return its address. The next restart removes it."""
-    state, directory = sandbox._require_state(), sandbox.status().data_dir
-    node, (port,) = find_node(state, name), claim_ports(directory, 1, keeps=True)
+    state = sandbox._require_state()
+    directory = sandbox.status().data_dir
+    node = find_node(state, name)
+    (port,) = claim_ports(directory, 1, keeps=True)
     ports = {"PLAINTEXT": node.port, "EXTERNAL": port, "CONTROLLER": node.controller_port}
     settings = {
         "listeners": ",".join(f"{listener}://{HOST}:{at}" for listener, at in ports.items() if at),

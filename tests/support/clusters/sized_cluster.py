@@ -89,7 +89,8 @@ class SizedCluster(BigCluster):
         return {broker: int(one.address.rpartition(":")[2]) for broker, one in self._listeners.items()}
 
     def _assign_sizes(self, topics: Mapping[str, Any]) -> None:
-        rng, now_ms = random.Random(1), round(time.time() * 1000)
+        rng = random.Random(1)
+        now_ms = round(time.time() * 1000)
         for number, name in enumerate(self.topic_names):
             typical = 0 if number % 50 == 49 else _MEDIAN_PARTITION_BYTES * rng.lognormvariate(0, 1.5)
             self.newest_ms[name] = now_ms - (90 * _DAY_MS if number % 20 == 7 else 0)
@@ -102,7 +103,8 @@ class SizedCluster(BigCluster):
     def _serve(self, broker: int, client: socket.socket) -> None:
         """Handle one connection's requests in order, as a broker does."""
         with client, socket.create_connection((_HOST, self._broker.port)) as server:
-            requests, responses = client.makefile("rb"), server.makefile("rb")
+            requests = client.makefile("rb")
+            responses = server.makefile("rb")
             while request := _read_frame(requests):
                 response = self._respond(broker, request)
                 if response is None:
@@ -140,7 +142,9 @@ class SizedCluster(BigCluster):
 
     def _offsets(self, wire: WireReader) -> bytes:
         wire.take(5)  # The replica ID and the isolation level.
-        count, data, parts = wire.array_length(item_bytes=3), wire.data, []
+        count = wire.array_length(item_bytes=3)
+        data = wire.data
+        parts = []
         at = wire.position
         # One thread works for 30 brokers, so this loop must be cheap. Lengths fit in one byte here.
         for _ in range(count):
@@ -156,7 +160,8 @@ class SizedCluster(BigCluster):
 
     def _find_offset(self, name: str, index: int, at: int) -> tuple[int, int]:
         """Return the timestamp and the offset that a query finds. Each partition holds the records of one day."""
-        end, newest_ms = self.sizes[name, index] // RECORD_BYTES, self.newest_ms[name]
+        end = self.sizes[name, index] // RECORD_BYTES
+        newest_ms = self.newest_ms[name]
         if at in (_EARLIEST, _EARLIEST_LOCAL, _LATEST):
             return -1, end if at == _LATEST else 0
         if not end or at > newest_ms:

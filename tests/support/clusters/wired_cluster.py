@@ -64,7 +64,8 @@ class WiredCluster(AdminCluster):
         successor = max(set(self.brokers) - self.fenced)
         self.coordinator = successor if self.coordinator in brokers else self.coordinator
         for log in (log for logs in self.topics.values() for log in logs if log.leader in brokers):
-            log.leader, log.leader_epoch = successor, log.leader_epoch + 1
+            log.leader = successor
+            log.leader_epoch = log.leader_epoch + 1
 
     def cut_off(self, *brokers: int) -> None:
         """Fence brokers without their knowledge."""
@@ -73,7 +74,9 @@ class WiredCluster(AdminCluster):
         self.fence(*brokers)
 
     def heal(self) -> None:
-        self.frozen, self.fenced, self.hung = {}, frozenset(), set()
+        self.frozen = {}
+        self.fenced = frozenset()
+        self.hung = set()
 
     def _metadata(self, request: Any) -> Values:
         values = super()._metadata(request)

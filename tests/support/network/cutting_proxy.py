@@ -56,7 +56,8 @@ class CuttingProxy:
     def light(self) -> None:
         """Accept connections and forward requests again."""
         self._is_dark.clear()
-        self._held, self.is_holding = frozenset(), False
+        self._held = frozenset()
+        self.is_holding = False
 
     def hold(self, api_key: int) -> None:
         """Neither forward nor respond to these requests until `light`."""
@@ -64,7 +65,8 @@ class CuttingProxy:
 
     def listen_to(self, *api_keys: int) -> None:
         """Start recording the requests with these API keys."""
-        self.heard, self._listened_to = [], frozenset(api_keys)
+        self.heard = []
+        self._listened_to = frozenset(api_keys)
 
     @property
     def was_cut(self) -> bool:

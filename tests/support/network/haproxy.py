@@ -45,7 +45,8 @@ class HaProxy:
     def __init__(self, directory: Path, plain: Mapping[int, int], tls: Mapping[int, int]) -> None:
         self.ports = {broker: free_port() for broker in plain}
         self.sni_port = free_port()
-        self._config, self._log = directory / "haproxy.cfg", directory / "haproxy.log"
+        self._config = directory / "haproxy.cfg"
+        self._log = directory / "haproxy.log"
         self._config.write_text(_SETTINGS + "\n".join(self._sections(plain, tls)) + "\n")
 
     def _sections(self, plain: Mapping[int, int], tls: Mapping[int, int]) -> Iterator[str]:

@@ -73,7 +73,9 @@ class Conversation:
 
     def replay_requests(self, *, at_once: int = 8) -> int:
         """Replay the requests without checking the responses, and return the number of bytes received."""
-        waiting, total, under_way = deque(question for question, _ in self._kept()), 0, 0
+        waiting = deque(question for question, _ in self._kept())
+        total = 0
+        under_way = 0
         room = bytearray(PART)
         with socket.create_connection(self.address, 60) as connection:
             greeting = True
@@ -87,7 +89,9 @@ class Conversation:
                     if not came:
                         raise ConnectionError("the server closed the connection")
                     left -= came
-                total, under_way, greeting = total + size, under_way - 1, False
+                total = total + size
+                under_way = under_way - 1
+                greeting = False
         return total
 
 

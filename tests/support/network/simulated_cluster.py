@@ -113,12 +113,14 @@ class SimulatedCluster:
                 await asyncio.sleep(due_at - time.monotonic())
                 writer.write(len(frame).to_bytes(4) + frame)
 
-        delivering, is_held = asyncio.create_task(deliver()), False
+        delivering = asyncio.create_task(deliver())
+        is_held = False
         try:
             with suppress(OSError, EOFError):
                 while True:
                     frame = await reader.readexactly(int.from_bytes(await reader.readexactly(4)))
-                    key, now = int.from_bytes(frame[:2]), time.monotonic()
+                    key = int.from_bytes(frame[:2])
+                    now = time.monotonic()
                     api = "SaslAuthenticate" if key == SASL_AUTHENTICATE else ApiKey(key).title
                     self.requests.append(Request(api, broker, connection, now / self.round_trip_s))
                     if not (is_held := is_held or (broker, key) in self.held):

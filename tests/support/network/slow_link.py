@@ -50,7 +50,9 @@ class SlowLink:
     """One link that all its routes share. `rtt_s`, `mbit` and `login_s` may be changed while it runs."""
 
     def __init__(self, rtt_s: float = 0.0, mbit: float | None = None, login_s: float = 0.0) -> None:
-        self.rtt_s, self.mbit, self.login_s = rtt_s, mbit, login_s
+        self.rtt_s = rtt_s
+        self.mbit = mbit
+        self.login_s = login_s
         self.exchanges: list[Exchange] = []
         """Clear this list to start a new measurement."""
         self.extra_rtt_s: dict[int, float] = {}
@@ -107,10 +109,12 @@ class SlowLink:
 
     def round_trips(self) -> int:
         """Return the length of the longest chain of exchanges that do not overlap. It needs a delay to be exact."""
-        trips, free_at = 0, 0.0
+        trips = 0
+        free_at = 0.0
         for end, start in sorted((each.end, each.start) for each in list(self.exchanges) if each.end):
             if start >= free_at:
-                trips, free_at = trips + 1, end
+                trips = trips + 1
+                free_at = end
         return trips
 
     def rewrite_addresses(self, api: str, response: bytes) -> bytes:
@@ -133,7 +137,8 @@ class SlowLink:
                 await asyncio.sleep(self._free_at[direction] - time.monotonic())
             await self.hang_if_dropped()
             if exchange is not None:  # Before the write, which may wake a test in another thread.
-                exchange.end, exchange.received = time.monotonic(), at + len(packet)
+                exchange.end = time.monotonic()
+                exchange.received = at + len(packet)
             writer.write(packet)
             await writer.drain()
 
@@ -182,7 +187,9 @@ class _Relay:
     """One client connection."""
 
     def __init__(self, link: SlowLink, number: int, port: int) -> None:
-        self._link, self._number, self._port = link, number, port
+        self._link = link
+        self._number = number
+        self._port = port
         self._pending: dict[bytes, Exchange] = {}
         self._has_logged_in = False
 
@@ -201,7 +208,8 @@ class _Relay:
         upstream = None
         if tls is not None:
             upstream = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-            upstream.check_hostname, upstream.verify_mode = False, ssl.CERT_NONE
+            upstream.check_hostname = False
+            upstream.verify_mode = ssl.CERT_NONE
         with suppress(OSError):
             responses, server = await asyncio.open_connection(HOST, self._port, ssl=upstream)
             try:

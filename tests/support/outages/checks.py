@@ -104,7 +104,8 @@ def idle_overview(truth: ClusterTruth, screen: str) -> Iterator[str]:
 
 
 def title_bar(truth: ClusterTruth, screen: str) -> Iterator[str]:
-    title, running = screen.partition("\n")[0], len(truth.running(truth.brokers))
+    title = screen.partition("\n")[0]
+    running = len(truth.running(truth.brokers))
     if (is_healthy := False if truth.flapping else truth.is_healthy()) is not None:
         yield from _expect("title says OK", " OK" in title, is_healthy)
     if not re.search(rf"{running or '[0?]'}/{len(truth.brokers)} brokers", title):

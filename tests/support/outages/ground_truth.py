@@ -31,7 +31,8 @@ class ClusterTruth:
 
     def __init__(self, sandbox: Sandbox) -> None:
         status = sandbox.status()
-        self.sandbox, self._logs = sandbox, status.data_dir / "logs"
+        self.sandbox = sandbox
+        self._logs = status.data_dir / "logs"
         self.nodes = {node.name: node for node in status.nodes}
         self.brokers = [node for node in status.nodes if node.role is Role.BROKER]
         self.quorum = [node for node in status.nodes if node.role is not Role.BROKER or node.controller_port]

@@ -24,7 +24,8 @@ def contradictions(states: Sequence[ClusterState], restarted: int, broker: int) 
         yield "the broker is shown as up again"
     starts = set()
     for state in states:
-        snapshot, problems = state.snapshot, state.problems
+        snapshot = state.snapshot
+        problems = state.problems
         header = health_verdict(snapshot, problems).words
         panel = plain(health_panel(OverviewFacts(snapshot, snapshot.taken_at, problems=problems), 78).title)
         if "No problems" in panel and not header.startswith("OK"):

@@ -24,7 +24,9 @@ class PartitionWriter(threading.Thread):
 
     def __init__(self, topic: str, index: int, servers: Callable[[], str]) -> None:
         super().__init__(name=f"{topic}-{index}", daemon=True)
-        self._topic, self._index, self._servers = topic, index, servers
+        self._topic = topic
+        self._index = index
+        self._servers = servers
         self.is_paused = False
         self._closed = threading.Event()
         self._numbers = count()
@@ -63,13 +65,16 @@ class PartitionWriter(threading.Thread):
         return len(unread)
 
     def run(self) -> None:
-        producer, began = None, 0.0
+        producer = None
+        began = 0.0
         while not self._closed.wait(began + BATCH_PERIOD_S - time.monotonic()):
-            previous, began = began, time.monotonic()
+            previous = began
+            began = time.monotonic()
             if self.is_paused:
                 continue
             if producer is None:
-                producer, previous = self._connect(), began - BATCH_PERIOD_S
+                producer = self._connect()
+                previous = began - BATCH_PERIOD_S
             succeeded = self._write(producer, round(RECORDS_PER_S * (began - previous)))
             self._last_attempt = began, succeeded
             if not succeeded:

@@ -40,7 +40,8 @@ from tests.tui.builders import partition, topic
 def metadata(world: World, down: int | None, *, shows_offsets_topic: bool) -> ClusterSnapshot:
     def topic_of(group: Group) -> Any:
         replicas = sorted(BROKERS, key=lambda broker: broker != group.home)
-        isr, leader = [each for each in replicas if each != down], stand_in(group.home, down)
+        isr = [each for each in replicas if each != down]
+        leader = stand_in(group.home, down)
         rows = [partition(index, replicas, isr, leader=leader) for index in range(group.partitions)]
         return topic(group.name, rows, id=None, settings=TopicSettings(min_isr=2))
 
@@ -50,7 +51,8 @@ def metadata(world: World, down: int | None, *, shows_offsets_topic: bool) -> Cl
 
 async def read_commit_log(world: World, name: str) -> GroupCommitPatterns:
     """Return when each offset was first committed, as far as the last hour shows."""
-    group, now = world.groups[name], int(time.monotonic())
+    group = world.groups[name]
+    now = int(time.monotonic())
     hour = range(now - HOUR, now + 1)
 
     def pattern(index: int, offset: int) -> CommitPattern:
@@ -71,12 +73,14 @@ def _listing(world: World, broker: int) -> tuple[GroupListing, ...]:
 
 
 def _report(group: Group, homes: set[int]) -> GroupReport:
-    name, now = group.name, time.monotonic()
+    name = group.name
+    now = time.monotonic()
     if group.home not in homes:
         return GroupReport(None, None, "not the coordinator", has_moved=True)
     if not group.exists(now):
         return GroupReport(GroupDescription(name, "Dead", (), ""), {})
-    state, member = group.state(now), group.phase(now).member
+    state = group.state(now)
+    member = group.phase(now).member
     assigned = {name: tuple(range(group.partitions))} if state == "Stable" else {}
     members = (Member(member, None, "client", "host", assigned),) if member else ()
     offsets = {(name, index): Committed(offset) for index, offset in enumerate(group.committed(now))}
@@ -92,7 +96,8 @@ class SimulatedBroker(Coordinator):
 
     def __init__(self, world: World, broker: int) -> None:
         super().__init__([])
-        self._world, self._id = world, broker
+        self._world = world
+        self._id = broker
         self.responses[LIST] = self._list_groups
 
     def _reply(self, request: ReceivedRequest, **values: object) -> bytes:
@@ -141,7 +146,8 @@ class SimulatedBroker(Coordinator):
 
     def _records(self, request: ReceivedRequest) -> bytes:
         def row(group: Group, part: Any) -> object:
-            end, offset = group.end(time.monotonic()), part.fetch_offset
+            end = group.end(time.monotonic())
+            offset = part.fetch_offset
             records = batch([SampleRecord(offset, group.timestamp_ms(offset), None, b"", [])])
             return {
                 "partition_index": part.partition,
@@ -164,8 +170,10 @@ class SimulatedCluster:
     """What the brokers of a world report now. `RecordedCluster` has the same methods."""
 
     def __init__(self, world: World) -> None:
-        self._world, self._metadata = world, cache(partial(metadata, world))
-        self.listing, self.commit_log = partial(_listing, world), partial(read_commit_log, world)
+        self._world = world
+        self._metadata = cache(partial(metadata, world))
+        self.listing = partial(_listing, world)
+        self.commit_log = partial(read_commit_log, world)
 
     def metadata(self, run: WatcherRun) -> ClusterSnapshot:
         return self._metadata(self._world.down(time.monotonic()), shows_offsets_topic=run.reads_commit_log)

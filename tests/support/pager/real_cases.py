@@ -86,7 +86,8 @@ def consume(
     else:
         consumer.subscribe([topic.format(stage.name)], on_revoke=lambda *_: None)
     while stage.now() < until:
-        record, is_faulty = consumer.poll(1), stage.now() >= since
+        record = consumer.poll(1)
+        is_faulty = stage.now() >= since
         if record is None or record.error() or (is_faulty and record.partition() == stuck):
             continue
         try:
@@ -197,7 +198,8 @@ def _reset(stage: Stage) -> None:
 def _purging(stage: Stage) -> None:
     """Delete what was committed, as Kafka Streams does on its repartition topics."""
     _beside(stage, settings=_commits_every(30))
-    admin, reader = AdminClient(stage.client), Consumer({**stage.client, "group.id": stage.name})
+    admin = AdminClient(stage.client)
+    reader = Consumer({**stage.client, "group.id": stage.name})
     for at in range(0, END_AT, 10):
         stage.wait_until(at)
         if (committed := reader.committed([TopicPartition(stage.name, 0)]))[0].offset > 0:
@@ -265,12 +267,15 @@ def _cold_partition(stage: Stage) -> None:
     """Flush the busy partition at once, and the other one seven minutes after its first unflushed record."""
     times = dict.fromkeys(range(FAULT_AT, END_AT, 60), 0)
     Thread(target=partial(_write, stage, times, partition=1), daemon=True).start()
-    consumer, held, due = _consumer(stage), None, inf
+    consumer = _consumer(stage)
+    held = None
+    due = inf
     for record in _records(stage, consumer):
         if record and record.partition() == 0:
             consumer.store_offsets(record)
         elif record:
-            held, due = record, min(due, stage.now() + 420)
+            held = record
+            due = min(due, stage.now() + 420)
         if stage.now() >= due:
             consumer.store_offsets(held)
             due = inf

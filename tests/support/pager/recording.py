@@ -140,7 +140,8 @@ class RecordedCluster:
 
     def first_record(self, at: PartitionOffset) -> FirstRecord:
         """Return the next record that a `read_committed` consumer gets."""
-        records, stable = self._series["records"].get(at[:2], []), self._latest("stable_ends", at[:2])
+        records = self._series["records"].get(at[:2], [])
+        stable = self._latest("stable_ends", at[:2])
         index = bisect_left(records, at.offset, key=itemgetter(1))
         if index < len(records) and records[index][1] < stable:
             return FirstRecord(records[index][1], 1000 * (EPOCH + records[index][0]), stable)

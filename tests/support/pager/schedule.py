@@ -39,7 +39,9 @@ class Schedule:
     def __init__(
         self, seed: int, seconds: float, groups: int, intervals: Sequence[float], pause_s: float
     ) -> None:
-        self._random, self._seconds, self._pause_s = Random(seed), seconds, pause_s
+        self._random = Random(seed)
+        self._seconds = seconds
+        self._pause_s = pause_s
         self._between = self._random.uniform
         self.world = World(clock_skew_s=7 * MINUTE * (seed % 3 - 1))
         self.expected: list[Expected] = []
@@ -73,7 +75,8 @@ class Schedule:
         return group
 
     def _add_broker_events(self) -> None:
-        at, world = 0.0, self.world
+        at = 0.0
+        world = self.world
         for number in count():
             if (at := at + self._between(10, 30) * MINUTE) > self._seconds:
                 return
@@ -114,7 +117,8 @@ class Schedule:
         self, incident: str, group: Group, alert: str, times: tuple[float, float, float, float]
     ) -> None:
         """Expect an alert. The times are the incident's start, the earliest and latest alert, and the repair."""
-        (severity, kind), (began_at, earliest, latest, repaired_at) = alert.split(), times
+        severity, kind = alert.split()
+        began_at, earliest, latest, repaired_at = times
         recovers = repaired_at, _caught_up_at(group, repaired_at, THRESHOLD_S - group.commit_s)
         key = f"{kind}:{group.name}"
         self.expected.append(Expected(incident, group, key, severity, began_at, (earliest, latest), recovers))
@@ -137,7 +141,8 @@ class Schedule:
         period_s = self._random.choice((10, 30, 60)) * MINUTE
         group.allowance_s = 1.5 * period_s
         group.reset(-MINUTE, 0)
-        at, failed_at = self._between(0, period_s), None
+        at = self._between(0, period_s)
+        failed_at = None
         while at < self._seconds:
             group.run(at, 60)
             if failed_at is not None:
@@ -160,7 +165,8 @@ class Schedule:
 
     def _console(self, group: Group) -> None:
         del self.world.groups[group.name]
-        group.name, group.lifetimes = group.name.replace("console", "console-consumer"), []
+        group.name = group.name.replace("console", "console-consumer")
+        group.lifetimes = []
         self.world.groups[group.name] = group
         self._repeat(group, lambda: self._console_session)
 
@@ -223,13 +229,15 @@ class Schedule:
 
     def _lost_records(self, group: Group, at: float) -> float:
         end = self._dead_consumer(group, at, group.retention_s + 15 * MINUTE)
-        due_at, repaired_at = at + group.retention_s + PENDING_S, self.expected[-1].recovers[0]
+        due_at = at + group.retention_s + PENDING_S
+        repaired_at = self.expected[-1].recovers[0]
         self._expect("retention", group, "red group-losing-records", (at, due_at, due_at, repaired_at))
         return end
 
     def _crash_loop(self, group: Group, at: float) -> float:
         """Restart a consumer that never commits, with the backoff of Kubernetes or a fixed one."""
-        began_at, returns = at, []
+        began_at = at
+        returns = []
         backoff_s, factor = self._random.choice(((10, 2), (70, 1)))
         while at < began_at + 25 * MINUTE:
             group.run(at, 0.0)
@@ -272,7 +280,8 @@ class Schedule:
         return end
 
     def _slow_consumer(self, group: Group, at: float) -> float:
-        joins, speed = group.phase(at).member is not None, self._between(0.2, 0.5)
+        joins = group.phase(at).member is not None
+        speed = self._between(0.2, 0.5)
         group.run(at, speed, joins=joins)
         delay_s = 0.0 if joins else 3 * group.commit_s
         if joins and self._random.random() < 0.5:

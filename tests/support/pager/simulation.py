@@ -76,7 +76,9 @@ class _Simulation:
     def __init__(
         self, world: World, source: SimulatedCluster | RecordedCluster, limits: ProblemLimits
     ) -> None:
-        self.world, self.source, self._limits = world, source, limits
+        self.world = world
+        self.source = source
+        self._limits = limits
         self.state = ClusterState()
         self._pages: list[Page] = []
 
@@ -91,7 +93,8 @@ class _Simulation:
         return self._pages
 
     async def _watch(self, run: WatcherRun, addresses: Mapping[int, Address]) -> None:
-        pool, groups = pool_of(addresses), GroupsSnapshot()
+        pool = pool_of(addresses)
+        groups = GroupsSnapshot()
 
         def publish(view: GroupsSnapshot) -> None:
             nonlocal groups
@@ -102,12 +105,15 @@ class _Simulation:
         commit_log = self.source.commit_log if run.reads_commit_log else None
         poller = GroupPoller(pool, partial(self.source.metadata, run), publish, commit_log)
         poller.set_interest(GroupInterest(has_list=True))
-        detector, supervisor = ProblemDetector(), ScriptedSupervisor(self._limits)
+        detector = ProblemDetector()
+        supervisor = ScriptedSupervisor(self._limits)
         config = WatchConfig(
             "prod", cast(Any, None), (), lambda problem: {}, lambda text: None, self._receive
         )
         watcher = ClusterWatcher(config)
-        poller.cycle_s, detector.limits, watcher.sight = run.interval_s, self._limits, cast(Any, supervisor)
+        poller.cycle_s = run.interval_s
+        detector.limits = self._limits
+        watcher.sight = cast(Any, supervisor)
         cluster = cast(Any, SimpleNamespace(groups=poller, pictures=supervisor))
         async with asyncio.TaskGroup() as group:
             tasks = [
@@ -124,7 +130,8 @@ class _Simulation:
         await pool.close()
 
     def _receive(self, alert: Alert) -> None:
-        labels, now = (alert.key, str(alert.severity)), time.monotonic()
+        labels = (alert.key, str(alert.severity))
+        now = time.monotonic()
         if alert.ends_at is None:
             self._pages.append(Page(*labels, now))
         else:

@@ -79,7 +79,8 @@ def _resolving_window(world: World, due: Expected) -> tuple[float, float]:
 
 def _slack(world: World, due: Expected, period: tuple[float, float], polls: int) -> tuple[float, bool]:
     """Return the time that some polls take plus that in which none was possible, and whether the watcher restarted."""
-    start, end = period[0] - MINUTE, period[1] + polls * MINUTE
+    start = period[0] - MINUTE
+    end = period[1] + polls * MINUTE
     runs = [run for run in world.runs if run.start <= end and start <= run.end]
     interval_s = max(run.interval_s for run in runs)
     gaps = [after.start - before.end for before, after in pairwise(runs)]

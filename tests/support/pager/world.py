@@ -11,7 +11,9 @@ from math import inf
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-MINUTE, HOUR, DAY = 60, 3_600, 86_400
+MINUTE = 60
+HOUR = 3_600
+DAY = 86_400
 EPOCH: Final = 1_800_000_000
 BROKERS: Final = (1, 2, 3)
 CATCH_UP_SPEED: Final = 4.0

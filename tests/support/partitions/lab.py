@@ -57,7 +57,10 @@ class Lab:
     def __init__(
         self, sandbox: Sandbox, firewall: Firewall, groups: Mapping[str, int], forks: ForkServer
     ) -> None:
-        self.sandbox, self._firewall, self._groups, self._forks = sandbox, firewall, groups, forks
+        self.sandbox = sandbox
+        self._firewall = firewall
+        self._groups = groups
+        self._forks = forks
         self.nodes = {node.name: node for node in load_state(sandbox.status().data_dir).nodes}
         self.observer = Observer(self.nodes)
         self.faults = Faults()
@@ -111,10 +114,13 @@ class Lab:
             raise
 
     def wait_for(self, what: str, condition: Callable[[Truth], bool], quiet_s: float = 0.0) -> Truth:
-        previous, since, deadline = None, 0.0, time.monotonic() + SERVER_PATIENCE_S
+        previous = None
+        since = 0.0
+        deadline = time.monotonic() + SERVER_PATIENCE_S
         while (began := time.monotonic()) < deadline:
             if (truth := self.observe()) != previous:
-                previous, since = truth, began
+                previous = truth
+                since = began
             if condition(truth) and began - since >= quiet_s:
                 return truth
             time.sleep(max(0.0, began + POLL_S - time.monotonic()))
@@ -143,7 +149,8 @@ def running_lab(mode: SandboxMode, directory: Path, quorum_size: int) -> Iterato
     class_path(
         release_name(resolve_version(spec)), lambda _: None
     )  # The private network allows no downloads.
-    groups, spawn = {KTUI: GROUPS[0]}, processes.spawn
+    groups = {KTUI: GROUPS[0]}
+    spawn = processes.spawn
 
     def spawn_in_group(command: Sequence[str], log: Path, environment: Mapping[str, str]) -> ProcessIdentity:
         return spawn(in_group(groups.setdefault(log.stem, GROUPS[len(groups)]), command), log, environment)

@@ -53,7 +53,8 @@ class Trial(ExitStack):
 
     def __init__(self, lab: Lab, *, uses_direct_source: bool) -> None:
         super().__init__()
-        self._lab, self._uses_direct_source = lab, uses_direct_source
+        self._lab = lab
+        self._uses_direct_source = uses_direct_source
         source = ("-z", zookeeper) if (zookeeper := lab.sandbox.zookeeper) else ("--live-log",)
         self._options = ("--timeout", f"{SHORT_TIMEOUT_S:g}s", *(source if uses_direct_source else ()))
         self._names = {
@@ -84,7 +85,9 @@ class Trial(ExitStack):
     ) -> str:
         """Judge ktui while the truth holds still. A violation that was found in a steady period is always kept."""
         for _ in range(MAX_UNSTEADY_PERIODS):
-            truth, found, change = settle(), [], None
+            truth = settle()
+            found = []
+            change = None
             try:
                 found.extend(judge(truth))
             except TruthChangedError as error:
@@ -128,7 +131,8 @@ class Trial(ExitStack):
                 is_complete = command.code == 0
                 text = gzip.decompress((command.home / _BACKUP).read_bytes()).decode() if is_complete else ""
             case ("tail", topic, *_):
-                is_complete, text = claims.is_tail_complete(command), command.stdout
+                is_complete = claims.is_tail_complete(command)
+                text = command.stdout
         read = values_in(text)
         unread = {key: len(values - read) for key, values in acknowledged.items() if key[0] == topic}
         return invariants.check_read(evidence, unread, is_complete=is_complete)
@@ -177,7 +181,8 @@ class Trial(ExitStack):
 
     def _observe_until(self, truth: Truth, condition: Callable[[], bool], within_s: float) -> None:
         """Keep writing until the condition holds or the time is up. Raises TruthChangedError."""
-        deadline, is_over = time.monotonic() + within_s, False
+        deadline = time.monotonic() + within_s
+        is_over = False
         while not is_over:
             time.sleep(POLL_S)
             is_over = condition() or time.monotonic() > deadline

@@ -28,7 +28,8 @@ class Arrival(NamedTuple):
 
 def arrivals(topic: TopicSpec, seed: int) -> Iterator[Arrival]:
     """Yield a topic's records in order of time. Unless the topic is idle, they never end."""
-    random, at_s = Random(f"{seed} {topic.name}"), 0.0
+    random = Random(f"{seed} {topic.name}")
+    at_s = 0.0
     while topic.per_s:
         at_s += random.expovariate(topic.per_s)
         held_s = -at_s % topic.burst_every_s if topic.burst_every_s else 0.0
@@ -38,7 +39,8 @@ def arrivals(topic: TopicSpec, seed: int) -> Iterator[Arrival]:
 
 def end_offsets(topic: TopicSpec, seed: int) -> Iterator[list[int]]:
     """Yield the number of records that each partition has received after 0, 1, 2… seconds."""
-    offsets, pending = [0] * topic.partitions, arrivals(topic, seed)
+    offsets = [0] * topic.partitions
+    pending = arrivals(topic, seed)
     arrival = next(pending, None)
     for second in count():
         while arrival and arrival.at_s <= second:

@@ -39,7 +39,8 @@ class Witness(Librdkafka):
         """Read a whole topic, and return the partition and offset of each record with this key."""
         settings = {"group.id": "witness", "enable.auto.commit": False, "enable.partition.eof": True}
         settings |= {"bootstrap.servers": self._sandbox.bootstrap_servers, "fetch.wait.max.ms": 20}
-        found, unread = [], set(range(topic.partitions))
+        found = []
+        unread = set(range(topic.partitions))
         with closing(Consumer(settings)) as consumer:
             consumer.assign([TopicPartition(topic.name, index, OFFSET_BEGINNING) for index in unread])
             while unread:

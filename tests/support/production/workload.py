@@ -113,7 +113,8 @@ class Workload:
         return {"bootstrap.servers": self._servers, "log_level": 0, **own}
 
     def _create_topics(self) -> None:
-        admin, observer = AdminClient(self._settings({})), Librdkafka(self._servers)
+        admin = AdminClient(self._settings({}))
+        observer = Librdkafka(self._servers)
 
         def are_created() -> bool:
             existing = observer.metadata().topics
@@ -209,7 +210,8 @@ class Workload:
 
 def _send(producer: Producer, records: Sequence[_Record]) -> None:
     for topic, entity in records:
-        key, value = key_of(topic.keys, entity), value_of(topic.keys, entity)
+        key = key_of(topic.keys, entity)
+        value = value_of(topic.keys, entity)
         with suppress(BufferError):  # A long outage fills the queue.
             producer.produce(topic.name, value, key, partition_of(topic, entity))
     producer.poll(0)

@@ -30,7 +30,9 @@ class Browser:
     """One tab. The page draws on a canvas, so `text` comes from the frames that its WebSocket receives."""
 
     def __init__(self, devtools, login):
-        self._devtools, self._login, self._ids = devtools, login, itertools.count()
+        self._devtools = devtools
+        self._login = login
+        self._ids = itertools.count()
         self.logins = self.sockets = 0
         self.referers = []
         self._size = {}
@@ -97,8 +99,10 @@ class Browser:
             "JSON.stringify(document.querySelector('.xterm-screen').getBoundingClientRect())"
         )
         box = json.loads(box)
-        width, height = box["width"] / self._size["width"], box["height"] / self._size["height"]
-        start, y = box["x"] + line.index(text) * width + 1, box["y"] + (row + 0.5) * height
+        width = box["width"] / self._size["width"]
+        height = box["height"] / self._size["height"]
+        start = box["x"] + line.index(text) * width + 1
+        y = box["y"] + (row + 0.5) * height
         end = start + len(text) * width * drags
         for kind, x, button in (
             ("mousePressed", start, "left"),

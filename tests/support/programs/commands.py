@@ -37,7 +37,8 @@ _environment: dict[str, str] = {}
 def enable_forks(directory: Path) -> None:
     """Start forking commands. The workers share `directory`, which gets a file for each command that has succeeded."""
     global _succeeded, _environment
-    _succeeded, _environment = directory, dict(os.environ)
+    _succeeded = directory
+    _environment = dict(os.environ)
     directory.mkdir(exist_ok=True)
 
 
@@ -50,8 +51,10 @@ def run_command(
 ) -> subprocess.CompletedProcess[str]:
     """Run a `python -m ktui` command line like `subprocess.run`, and return its output as text."""
     assert list(command[: len(_START)]) == _START, command
-    words, env = list(map(str, command[len(_START) :])), dict(os.environ if env is None else env)
-    data, timeout = input.encode() if isinstance(input, str) else input, patient(timeout)
+    words = list(map(str, command[len(_START) :]))
+    env = dict(os.environ if env is None else env)
+    data = input.encode() if isinstance(input, str) else input
+    timeout = patient(timeout)
     name = _name_of(words)
     success = (
         _succeeded / " ".join([name, *sorted(_OTHER_IMPORTS.intersection(words))])
@@ -73,7 +76,8 @@ def run_command(
 
 def _name_of(words: Sequence[str]) -> str:
     """Return the leading words that name a command."""
-    command, names = LazyGroup(), []
+    command = LazyGroup()
+    names = []
     for word in words:
         command = isinstance(command, click.Group) and command.get_command(click.Context(command), word)
         if not command:

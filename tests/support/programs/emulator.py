@@ -55,7 +55,8 @@ class OverflowCountingScreen(pyte.Screen):
     def text_of(self, row: int) -> str:
         """Return one row's text. This is faster than `display`, which rebuilds and measures every row."""
         line = self.buffer[row]
-        shown, is_covered = [], False
+        shown = []
+        is_covered = False
         for cell in (line[column].data for column in range(self.columns)):
             if not is_covered:
                 shown.append(cell)
@@ -121,7 +122,8 @@ class Emulator:
 
     def feed(self, data: bytes) -> bytes:
         """Process the program's output, and return the terminal's reply."""
-        data, self._rest = self._rest + data, b""
+        data = self._rest + data
+        self._rest = b""
         if match := UNFINISHED.search(data) or UNFINISHED_STRING.search(data):
             data, self._rest = data[: match.start()], data[match.start() :]
         answers = b"".join(self._feed_parts(STRING.sub(b"", data)))

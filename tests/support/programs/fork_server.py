@@ -87,7 +87,9 @@ class Command:
     """A ktui process. `home` is its working directory, and holds its state and output."""
 
     def __init__(self, server: ForkServer, home: Path, words: Sequence[str]) -> None:
-        self._server, self.home, self.words = server, home, words
+        self._server = server
+        self.home = home
+        self.words = words
         self.code: int | None = None
         for name in ("stdout", "stderr"):
             (home / name).touch()

@@ -41,7 +41,8 @@ def run_watched(arguments: Sequence[str], limits: StepLimits, **options: Any) ->
     """Run Python with these arguments and `Popen` options. The limits apply from the program's first newline."""
     command = [sys.executable, "-u", "-X", "faulthandler", *arguments]
     with TemporaryDirectory() as directory:
-        output, errors = Path(directory, "output"), Path(directory, "errors")
+        output = Path(directory, "output")
+        errors = Path(directory, "errors")
         with (
             output.open("w") as stdout,
             errors.open("w") as stderr,
@@ -58,12 +59,15 @@ def run_watched(arguments: Sequence[str], limits: StepLimits, **options: Any) ->
 
 
 def _watch(child: subprocess.Popen[bytes], log: TextIO, limits: StepLimits) -> str | None:
-    process, began_at_cpu_s, idle_s = psutil.Process(child.pid), None, 0.0
+    process = psutil.Process(child.pid)
+    began_at_cpu_s = None
+    idle_s = 0.0
     with suppress(psutil.NoSuchProcess):
         while child.poll() is None:
             cpu_s = sum(process.cpu_times()[:2])
             if "\n" in log.read():
-                began_at_cpu_s, idle_s = cpu_s, 0.0
+                began_at_cpu_s = cpu_s
+                idle_s = 0.0
             elif began_at_cpu_s is not None:
                 # Counting samples leaves out the time in which this process, or the whole machine, did not run.
                 idle_s += 0 if _is_runnable(child.pid) else SAMPLE_S

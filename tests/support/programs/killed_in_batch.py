@@ -22,7 +22,8 @@ STEPS: Final = {
 
 def main() -> None:
     owner, name = STEPS[sys.argv.pop(1)]
-    own, calls = getattr(owner, name), count(1)
+    own = getattr(owner, name)
+    calls = count(1)
     # After an interrupted run, `end` is first called for that run's batch.
     fatal = 3 if name == "end" else 2
 

@@ -21,9 +21,11 @@ def resident_mb(pid: int) -> float:
 def core_share(pid: int, seconds: float) -> float:
     """Return the CPU use over this many seconds, as a percentage of one core."""
     process = psutil.Process(pid)
-    before, start = process.cpu_times(), time.monotonic()
+    before = process.cpu_times()
+    start = time.monotonic()
     time.sleep(seconds)
-    after, elapsed = process.cpu_times(), time.monotonic() - start
+    after = process.cpu_times()
+    elapsed = time.monotonic() - start
     return 100 * (after.user + after.system - before.user - before.system) / elapsed
 
 
@@ -39,7 +41,8 @@ def typical_core_seconds(seconds: float) -> float:
 
 def speed(share: float = 1.0) -> float:
     """Return the machine's current speed, where 1.0 is a typical core. `share` scales the number of additions."""
-    start, total = time.thread_time(), 0
+    start = time.thread_time()
+    total = 0
     for number in range(int(share * ADDITIONS)):
         total += number
     return share * TYPICAL_CORE_S / (time.thread_time() - start)

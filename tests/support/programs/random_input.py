@@ -102,7 +102,9 @@ class RandomUser:
     """Visits the screens in turn, and acts at random on each. Every action is printed before it is sent."""
 
     def __init__(self, app: KtuiApp, run: Run) -> None:
-        self.app, self.run, self.dice = app, run, random.Random(run.seed)
+        self.app = app
+        self.run = run
+        self.dice = random.Random(run.seed)
         self.size = SIZES[0]
         self.screens: set[str] = set()
         self.dialogs: set[str] = set()
@@ -191,10 +193,8 @@ class RandomUser:
 
     async def offered(self) -> None:
         """Run a command that applies here, which a random key seldom does. In a dialog, go to the next field."""
-        offered, position = (
-            self.app.dispatch.offered() - {screen.name for screen in SCREENS},
-            self.dice.random(),
-        )
+        offered = self.app.dispatch.offered() - {screen.name for screen in SCREENS}
+        position = self.dice.random()
         commands = [
             each for each in COMMANDS if each.name in offered and (each.is_local or each.opens_dialog)
         ]
@@ -222,7 +222,8 @@ class RandomUser:
 
     async def change(self) -> None:
         """Go to the plan of a valid change, which random text seldom does, and confirm every other one."""
-        command, confirms = self.dice.choice(("create", "delete")), self.dice.random() < 0.5
+        command = self.dice.choice(("create", "delete"))
+        confirms = self.dice.random() < 0.5
         if not self.app.has_dialog:
             await self.command(
                 f"{BY_NAME[command].aliases[0]} {self.run.topic}{SPARE_SUFFIX * self.run.applies_changes}"

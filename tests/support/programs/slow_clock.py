@@ -13,6 +13,7 @@ from typing import Final
 SLOWDOWN: Final = 20
 
 if __name__ == "__main__":
-    real, start = time.monotonic, time.monotonic()
+    real = time.monotonic
+    start = time.monotonic()
     time.monotonic = lambda: start + (real() - start) / SLOWDOWN
     runpy.run_module("ktui", run_name="__main__")

@@ -142,7 +142,8 @@ class Terminal:
         """Wait for the screen to match, and return the seconds since `since` (default: now). Raises NeverShown."""
         start = time.monotonic() if since is None else since
         with self._changed:
-            self._awaited, self._matched_at = wanted, None
+            self._awaited = wanted
+            self._matched_at = None
             self._check_match()
         return max(0.0, self._wait_for_match(wanted, within_s) - start)
 
@@ -152,7 +153,8 @@ class Terminal:
         Matching starts before the key is sent, so nothing is missed if this thread is delayed.
         """
         with self._changed:
-            self._awaited, self._matched_at = wanted, None
+            self._awaited = wanted
+            self._matched_at = None
             pressed_at = self.press(key)
         return pressed_at, self._wait_for_match(wanted, within_s) - pressed_at
 
@@ -318,7 +320,8 @@ class Terminal:
         """
         if self._bytes_per_s is not None:
             return os.read(self._master, SLOW_READ_BYTES), time.monotonic()
-        data, arrived_at = os.read(self._master, CHUNK), time.monotonic()
+        data = os.read(self._master, CHUNK)
+        arrived_at = time.monotonic()
         with contextlib.suppress(OSError):  # The program may have exited after writing this.
             while 0 < len(data) < CHUNK and not self._is_stalled and self._has_more():
                 data += os.read(self._master, CHUNK - len(data))

@@ -54,7 +54,9 @@ class WatchProcess:
     """A `ktui watch` process. `home` holds its configuration, state and output."""
 
     def __init__(self, home: Path, *words: str, config: str = "") -> None:
-        self.home, self.port, self._words = home, free_port(), words
+        self.home = home
+        self.port = free_port()
+        self._words = words
         self._process: subprocess.Popen[bytes] | None = None
         (home / "ktui").mkdir(parents=True, exist_ok=True)
         self.config = home / "ktui" / "config.toml"
@@ -144,10 +146,8 @@ class Webhook:
 
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
-                document, status = (
-                    json.loads(self.rfile.read(int(self.headers["Content-Length"]))),
-                    hook.status,
-                )
+                document = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                status = hook.status
                 if status == 200:
                     hook.posted.append(Posted(time.time(), self.path, dict(self.headers), document))
                 self.send_response(status)

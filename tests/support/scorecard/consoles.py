@@ -25,8 +25,10 @@ from tests.adapters.rates.samples import topic
 from tests.support.scorecard.shapes import JUDGED, Shape
 from tests.support.scorecard.traffic import at_random
 
-FIRST, LAST = -840, 300
-NEW_CONSOLE_FIRST, NEW_CONSOLE_LAST = 240, 390
+FIRST = -840
+LAST = 300
+NEW_CONSOLE_FIRST = 240
+NEW_CONSOLE_LAST = 390
 WIDTH: Final = 13
 _CLOCK: Final = 10_000
 
@@ -82,7 +84,9 @@ def backfill(world: World) -> PastTraffic | None:
 def snapshots(shapes: Sequence[Shape], world: World, first: float, last: float) -> Iterator[RatesSnapshot]:
     """Yield the rates after each tick. One response in a hundred is too late for its tick."""
     tracks = {shape.name: TopicRateTracker(topic(shape.name)) for shape in shapes}
-    store, rng, began = RateStore(), Random(world.seed), 0.0
+    store = RateStore()
+    rng = Random(world.seed)
+    began = 0.0
     for number, (at, stamp) in enumerate(zip(world.ticks, world.stamps, strict=True)):
         if not first <= at <= last:
             continue
@@ -101,11 +105,13 @@ def snapshots(shapes: Sequence[Shape], world: World, first: float, last: float) 
 
 def watch(shapes: Sequence[Shape], world: World, *, is_new: bool) -> dict[str, Seen]:
     """Return what one console showed, by shape."""
-    displayed, seen = DisplayedChanges(), {shape.name: Seen() for shape in shapes}
+    displayed = DisplayedChanges()
+    seen = {shape.name: Seen() for shape in shapes}
     past = backfill(world) if is_new else None
     first, last = (NEW_CONSOLE_FIRST, NEW_CONSOLE_LAST) if is_new else (-inf, LAST)
     for live in snapshots(shapes, world, first, last):
-        rates, at = displayed.add_to(replace(live, past=past) if past else live), live.at - world.epoch
+        rates = displayed.add_to(replace(live, past=past) if past else live)
+        at = live.at - world.epoch
         for name, own in seen.items():
             mark = rates.changes.get(name)
             own.figures.append((at, rates.per_s(name)))

@@ -28,7 +28,8 @@ def score(shapes: Sequence[Shape], seeds: Iterable[int]) -> dict[str, Score]:
         world = simulate(shapes, seed)
         old, new = (watch(shapes, world, is_new=is_new) for is_new in (False, True))
         for shape in shapes:
-            own, seen = results[shape.name], old[shape.name]
+            own = results[shape.name]
+            seen = old[shape.name]
             own["figure"].append((figure_error if shape.follows is None else seconds_to_follow)(shape, seen))
             for column, value in (*_verdicts(shape, seen), *_timing(shape, seen)):
                 own[column].append(value)
@@ -67,11 +68,13 @@ def figure_error(shape: Shape, seen: Seen) -> float:
 
 def seconds_to_follow(shape: Shape, seen: Seen) -> float:
     """Return when the figure was close for ten seconds. If it is later off by twice as much, the wait goes on."""
-    followed_at, close = inf, 0
+    followed_at = inf
+    close = 0
     for at, shown in seen.figures:
         if shape.follows < at <= shape.follows + 150:
             true = shape.truth(at)
-            error, allowed = inf if shown is None else abs(shown - true), shape.within * true or 0.05
+            error = inf if shown is None else abs(shown - true)
+            allowed = shape.within * true or 0.05
             close = close + 1 if error <= allowed else 0
             if error > 2 * allowed:
                 followed_at = inf
@@ -87,10 +90,12 @@ def is_drawn_well(shape: Shape, cells: Sequence[tuple[float, str]]) -> bool:
         """Return the heights of the cells that lie between two times. A gap is -1."""
         return [BARS.find(bar) for start, bar in cells if since <= start <= until - cell_s]
 
-    everything, usual = heights(-inf, inf), median(heights(*shape.usual))
+    everything = heights(-inf, inf)
+    usual = median(heights(*shape.usual))
 
     def holds(look: str, since: float, until: float) -> bool:
-        inside, touching = heights(since, until + cell_s), heights(since - cell_s - 10, until + cell_s + 10)
+        inside = heights(since, until + cell_s)
+        touching = heights(since - cell_s - 10, until + cell_s + 10)
         return {
             "flat": lambda: len(set(everything)) == 1,
             "calm": lambda: all(abs(height - median(everything)) <= 1 for height in everything),
@@ -111,7 +116,8 @@ def judged_mark(seen: Seen) -> tuple[str | None, float]:
 
 def false_marks(shape: Shape, seen: Seen) -> int:
     """Count the marks that had no cause. One that returns within a minute counts once."""
-    count, last_shown = 0, defaultdict(lambda: -inf)
+    count = 0
+    last_shown = defaultdict(lambda: -inf)
     for at, kind, _ in seen.marks:
         is_due = kind == shape.mark and at > shape.began[0]
         if kind and not is_due and kind not in shape.tolerated:

@@ -28,7 +28,8 @@ def build_bundle(output: Path) -> Path:
     """Write the archive and its checksum to a directory, and return the archive's path. Raises BuildError."""
     output.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="ktui-bundle-") as temporary:
-        prefix, bundle = Path(temporary, "conda"), Path(temporary, "ktui")
+        prefix = Path(temporary, "conda")
+        bundle = Path(temporary, "ktui")
         log_step(f"installing {conda.LOCK.name}")
         packages = conda.install(prefix)
         _copy_python(prefix, bundle)

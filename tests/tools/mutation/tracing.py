@@ -42,7 +42,8 @@ class Tracer:
 
     def pytest_sessionfinish(self) -> None:
         self._coverage.stop()
-        data, lines = self._coverage.get_data(), defaultdict(lambda: defaultdict(list))
+        data = self._coverage.get_data()
+        lines = defaultdict(lambda: defaultdict(list))
         for file, path in self._targets.items():
             for line, tests in data.contexts_by_lineno(file).items():
                 for test in tests:

@@ -22,7 +22,8 @@ from tests.tools.mutation.verdict import catching_test
 REQUIRED: Final = "not thorough and not matrix and not integration"
 DECLARATION_TESTS: Final = ("tests/adapters/changes/test_registry.py",)
 """Tests that inspect classes and constants without running their code, which leaves no trace."""
-CLOSEST_FILES, CLOSEST_TESTS = 3, 60
+CLOSEST_FILES = 3
+CLOSEST_TESTS = 60
 SLOWDOWN: Final = 10
 """How many times longer than in its trace a test may take before it counts as hanging."""
 PASSED: Final = (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED)
@@ -31,7 +32,8 @@ PASSED: Final = (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED)
 class Workspace:
     def __init__(self, root: Path, copy: Path, cache: Path) -> None:
         shutil.copytree(root, copy, symlinks=True, ignore=shutil.ignore_patterns(".*", "dist"))
-        self._copy, self._cache = copy, cache
+        self._copy = copy
+        self._cache = cache
         self._traces: dict[str, tuple[float, dict[str, list[int]]]] = {}
 
     def trace(self, paths: list[str]) -> None:
@@ -72,10 +74,14 @@ class Workspace:
 
     def _batches(self, mutant: Mutant) -> list[list[str]]:
         """Return the tests that may notice a mutant, the likeliest first, because collecting them all is slow."""
-        source, path = (self._copy / mutant.path).read_text(), Path(mutant.path)
+        source = (self._copy / mutant.path).read_text()
+        path = Path(mutant.path)
         lines = set(affected_lines(source, mutant.line))
         own_file = f"/test_{path.name.lstrip('_')}::"
-        own, near, declarations, far = [], [], [], []
+        own = []
+        near = []
+        declarations = []
+        far = []
         for test, (_, run) in sorted(self._traces.items(), key=lambda item: item[1][0]):
             if test.startswith(DECLARATION_TESTS) and 1 in lines:
                 declarations.append(test)

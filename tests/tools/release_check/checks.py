@@ -81,13 +81,15 @@ def _with_report(attempt: Attempt, report: Path) -> Attempt:
         return replace(attempt, result=Result.FAILED)
     # A test is listed twice if its servers had to be started again.
     cases = {f"{each.get('classname')}::{each.get('name')}": each for each in elements if each.get("name")}
-    failed, skipped = [], Counter[str]()
+    failed = []
+    skipped = Counter[str]()
     for name, case in cases.items():
         if any(child.tag in ("failure", "error") for child in case):
             failed.append(name)
         elif (skip := case.find("skipped")) is not None:
             skipped[skip.get("message", "")] += 1
-    passed, result = len(cases) - len(failed) - skipped.total(), attempt.result
+    passed = len(cases) - len(failed) - skipped.total()
+    result = attempt.result
     if result is Result.PASSED and not (passed and all(each.startswith(NOT_APPLICABLE) for each in skipped)):
         result = Result.INCOMPLETE
     return replace(attempt, result=result, passed=passed, failed=failed, skipped=dict(skipped))

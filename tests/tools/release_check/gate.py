@@ -37,7 +37,9 @@ class Status(NamedTuple):
 
 class Gate:
     def __init__(self, root: Path, version: str, checks: Mapping[str, Check]) -> None:
-        self._root, self._version, self._checks = root, version, checks
+        self._root = root
+        self._version = version
+        self._checks = checks
         self._logs = root / ".release-check"
         self.checkout = Checkout(root)
 
@@ -54,7 +56,8 @@ class Gate:
 
     def run(self, names: Iterable[str], say: Callable[[str], None]) -> None:
         """Run checks one at a time. A failure does not stop the rest, so that one pass finds all failures."""
-        settings, commit = recorded_settings(), self.checkout.head()
+        settings = recorded_settings()
+        commit = self.checkout.head()
         self._logs.mkdir(exist_ok=True)
         with (self._logs / "lock").open("a") as lock:
             try:

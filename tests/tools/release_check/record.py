@@ -42,7 +42,8 @@ class Attempt:
 
 def read_attempts(root: Path) -> list[Attempt]:
     """Return all attempts, oldest first."""
-    path, attempts = root / RECORD, []
+    path = root / RECORD
+    attempts = []
     for number, line in enumerate(path.read_text("utf-8-sig").splitlines() if path.exists() else [], 1):
         if not line.strip():
             continue

@@ -5,11 +5,9 @@ import pytest
 from ktui.tui.actions.page_stack import Location, PageStack, ScreenName
 from ktui.tui.console.settings import ConsoleSettings
 
-TOPICS, ORDERS, BROKER = (
-    Location(ScreenName.TOPICS),
-    Location(ScreenName.TOPIC, "orders"),
-    Location(ScreenName.BROKER, 2),
-)
+TOPICS = Location(ScreenName.TOPICS)
+ORDERS = Location(ScreenName.TOPIC, "orders")
+BROKER = Location(ScreenName.BROKER, 2)
 
 
 def test_back_navigation_returns_through_the_visited_pages() -> None:

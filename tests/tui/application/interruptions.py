@@ -58,7 +58,8 @@ def report_contains(text: str) -> Callable[[list[str]], bool]:
 
 async def plan_example(name: str, root: Path) -> tuple[ChangeExecutor, ChangePlan]:
     """Plan an operation's example, with a state directory of its own."""
-    admin, example = FakeAdmin(), EXAMPLES[name]
+    admin = FakeAdmin()
+    example = EXAMPLES[name]
     cluster_id = admin.cluster_id
     example.prepare(admin)
     admin.cluster_id = cluster_id  # Some examples pick a random ID, but the next attempt needs the same one.
@@ -69,7 +70,8 @@ async def plan_example(name: str, root: Path) -> tuple[ChangeExecutor, ChangePla
 
 async def run_everything(root: Path, on_stalled: Callable[[], object]) -> None:
     """Start each piece of work once the previous one has stalled, because the examples share their servers."""
-    has_stalled, tasks = asyncio.Event(), []
+    has_stalled = asyncio.Event()
+    tasks = []
 
     async def stall(*_: Any) -> None:
         has_stalled.set()
@@ -115,7 +117,8 @@ def main(root: Path, is_console: bool) -> None:
     os.chdir(root / "exports")
     if not is_console:
         run_command(lambda: run_everything(root, lambda: terminal.write_line("Overview")))
-    has_stalled, feed = threading.Event(), ScriptedFeed()
+    has_stalled = threading.Event()
+    feed = ScriptedFeed()
     threading.Thread(target=asyncio.run, args=(run_everything(root, has_stalled.set),), daemon=True).start()
     has_stalled.wait()
     terminal.prepare()

@@ -23,7 +23,8 @@ def test_span_grows_from_a_second_per_cell_to_15_minutes() -> None:
 
 @pytest.mark.parametrize("rate", [1, 10, 1_000])
 def test_threefold_change_shows_at_any_rate_and_chance_does_not(rate: int) -> None:
-    rng, levels = Random(rate), {"up": (1, 3), "down": (3, 1), "steady": (1, 1)}
+    rng = Random(rate)
+    levels = {"up": (1, 3), "down": (3, 1), "steady": (1, 1)}
     *_, rates = watch(
         {name: arrivals(rng, [rate * a] * 600 + [rate * b] * 300) for name, (a, b) in levels.items()}
     )
@@ -52,7 +53,8 @@ def test_partly_measured_time_is_a_gap_and_its_backlog_flattens_nothing() -> Non
 @pytest.mark.parametrize("watched_s", [40, 340], ids=["recent", "only in ten-second frames"])
 @pytest.mark.parametrize("phase_s", range(10))
 def test_failover_of_eight_seconds_leaves_a_gap_wherever_it_falls(phase_s: int, watched_s: int) -> None:
-    cluster, failed_at = Cluster(topic()), 200 + phase_s
+    cluster = Cluster(topic())
+    failed_at = 200 + phase_s
     for second in range(failed_at + watched_s):
         if failed_at <= second < failed_at + 7:
             cluster.tick({}, failed={"t": [0]})

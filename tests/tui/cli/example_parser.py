@@ -32,7 +32,8 @@ def parse(words: list[str]) -> click.Context:
 
 def check_values(context: click.Context) -> None:
     """Run the parsers that a command applies to its values before it connects."""
-    command, given = context.command, context.params
+    command = context.command
+    given = context.params
     if given.get("exports"):  # Exporting the current offsets takes no reset target.
         return
     if command.name == "delete-records" and given["file"]:  # The file has the topics and offsets.

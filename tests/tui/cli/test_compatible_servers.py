@@ -138,7 +138,8 @@ async def test_lack_of_permission_to_describe_log_dirs_does_not_affect_unrelated
 async def test_check_for_topics_hidden_by_acls_is_inconclusive_if_describe_log_dirs_is_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    original_poll, counted = LogDirsPoller.poll, asyncio.Event()
+    original_poll = LogDirsPoller.poll
+    counted = asyncio.Event()
     original_check = HiddenTopics.check
 
     async def check_first(self, *args):

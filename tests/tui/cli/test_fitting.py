@@ -49,7 +49,8 @@ def table(width, **cells):
 def test_any_table_fits_and_loses_no_value(width):
     generator = random.Random(width)
     for _ in range(150):
-        kinds, rows = generator.choices([*VALUES], k=generator.randint(1, 9)), generator.randint(0, 8)
+        kinds = generator.choices([*VALUES], k=generator.randint(1, 9))
+        rows = generator.randint(0, 8)
         cells = {
             f"{kind}{at}": sorted(generator.choices(VALUES[kind], k=rows)) for at, kind in enumerate(kinds)
         }
@@ -112,7 +113,8 @@ def test_command_or_path_stays_on_one_line(text):
 @pytest.mark.parametrize("other", ["User:bob", None])
 def test_principal_with_spaces_stays_on_one_line(width, other):
     name = "User:CN=Order Service, OU=Online Shop, O=Example Ltd, L=New York, C=US"
-    names, reasons = [name, other or name], VALUES["REASON"][1:3]
+    names = [name, other or name]
+    reasons = VALUES["REASON"][1:3]
     for lines in (
         table(width, PRINCIPAL=names, REASON=reasons),
         table(width, REASON=reasons, PRINCIPAL=names),

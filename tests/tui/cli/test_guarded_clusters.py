@@ -131,7 +131,8 @@ async def test_doctor_names_the_recognized_profile(monkeypatch):
         yield diagnostics.ClusterPermissionsCheck("cluster-a", 1, None, "timed out")
 
     monkeypatch.setattr(diagnostics, "diagnose_cluster", diagnose)
-    target, lines = ConnectionConfig(target_with(ID + PRODUCTION).bootstrap_servers), []
+    target = ConnectionConfig(target_with(ID + PRODUCTION).bootstrap_servers)
+    lines = []
     await _check_brokers(target, lines.append, retry_zookeeper=False)
     assert any("p0" in line and "safeguards apply" in line for line in lines)
 
@@ -303,7 +304,8 @@ def test_registry_is_recognized_with_or_without_its_default_port(written, typed,
 def test_schema_change_has_the_safeguards_of_the_profile_of_its_registry(
     words, others, is_refused, monkeypatch
 ):
-    registry, targets = 'schema_registry = "http://127.0.0.1:3"', []
+    registry = 'schema_registry = "http://127.0.0.1:3"'
+    targets = []
     config_path().write_text(
         f'[profiles.prod]\nbootstrap_servers = "b.invalid:1"\n{ID}{PRODUCTION}{registry}\n{others}\n'
         '[profiles.admin]\nbootstrap_servers = "b.invalid:1"\n'
@@ -367,7 +369,8 @@ async def test_header_names_the_profile_and_its_lock():
     ("profile", "cluster_id"), [(OPTED_OUT, "cluster-a"), (ID, "cluster-a"), (ID, "other")]
 )
 async def test_startup_preview_has_the_same_header_as_the_console(profile, cluster_id, monkeypatch):
-    target, snapshot = target_with(profile + PRODUCTION), replace(small(), cluster_id=cluster_id)
+    target = target_with(profile + PRODUCTION)
+    snapshot = replace(small(), cluster_id=cluster_id)
     screen = Emulator(120, 40)
     monkeypatch.setattr(startup_preview, "terminal_size", lambda: os.terminal_size((120, 40)))
     monkeypatch.setattr(startup_preview, "draw", lambda text: screen.feed(text.encode()))

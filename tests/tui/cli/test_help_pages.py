@@ -78,7 +78,8 @@ def test_validation_of_help_examples_rejects_an_invalid_command_line(line: str) 
 @pytest.mark.parametrize("path", PAGES)
 def test_help_page_shows_an_imperative_summary_then_options_then_examples(path: str) -> None:
     page = PAGES[path]
-    summary, text = command_summary(page.command), page.get_help()
+    summary = command_summary(page.command)
+    text = page.get_help()
     assert summary.split()[0].rstrip(",") in VERBS
     assert len(summary) <= 76
     options, _, examples = text.partition("\nExamples:\n")
@@ -88,7 +89,8 @@ def test_help_page_shows_an_imperative_summary_then_options_then_examples(path: 
     for option in page.command.get_params(page):
         if isinstance(option, click.Option) and not option.hidden:
             assert option.help
-            flag, where = option.opts[-1], own
+            flag = option.opts[-1]
+            where = own
             if flag in (*CONNECTION_FLAGS, *LOG_FLAGS):
                 assert "ktui help connection" in options
                 where = (

@@ -48,7 +48,8 @@ def cluster() -> SimulatedCluster:
 
 @pytest.fixture
 def one_input_line() -> Iterator[None]:
-    saved, (reading, writing) = os.dup(0), os.pipe()
+    saved = os.dup(0)
+    reading, writing = os.pipe()
     os.write(writing, b"record\n")
     os.dup2(reading, 0)
     os.close(writing)
@@ -178,7 +179,8 @@ def test_detecting_the_partitioner_takes_at_most_three_more_round_trips(
 def test_refused_produce_requests_no_producer_id(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    target, lines = replace(cluster.target, is_read_only=True), TextLineParser(None, None, (), 0)
+    target = replace(cluster.target, is_read_only=True)
+    lines = TextLineParser(None, None, (), 0)
     with pytest.raises(GuardError):
         cluster.run(produce_lines(target, "orders", lines, largest_record=1_000, as_json=True), monkeypatch)
     assert not cluster.counts().keys() & {"InitProducerId", "Produce"}

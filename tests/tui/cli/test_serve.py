@@ -126,7 +126,8 @@ async def test_serve_starts_a_read_only_console_on_the_screen_named_in_the_url(
     page = await asyncio.to_thread(fetch_page, f"http://{address}/")
     assert "data-session-websocket-url" in page
     assert "--bootstrap-server" not in page
-    drawn, url = b"", ""
+    drawn = b""
+    url = ""
     async with (
         aiohttp.ClientSession(headers=BEARER) as session,
         session.ws_connect(f"http://{address}/ws/groups/reports?width=100&height=30") as page_socket,

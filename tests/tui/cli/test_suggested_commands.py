@@ -59,7 +59,8 @@ def complete_commands(prose: str) -> list[str]:
 
 @pytest.mark.parametrize(("option", "value"), TARGETS)
 def test_commands_of_problems_name_their_cluster_beside_the_released_field(option, value):
-    options, commands = cluster_options(TARGETS[option, value]), []
+    options = cluster_options(TARGETS[option, value])
+    commands = []
     for action in SuggestedAction:
         problem = Problem(ProblemKind.HANGING_TRANSACTION, SUBJECT, Severity.RED, next=action)
         with naming_cluster(options):

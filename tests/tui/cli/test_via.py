@@ -19,7 +19,8 @@ from tests.support.network.non_kafka_servers import closed_port
 from tests.support.network.proxies import RELAY, Socks
 from tests.tui.cli.ktui_runner import ktui
 
-HANDSHAKE, AUTHENTICATE = 17, 36
+HANDSHAKE = 17
+AUTHENTICATE = 36
 OFFERS_TOKENS = b"\0\0\0\0\0\1\0\x0bOAUTHBEARER"
 LOGIN = """
 security.protocol=SASL_PLAINTEXT
@@ -113,7 +114,8 @@ async def test_advertised_host_cannot_inject_options_into_the_via_command(tmp_pa
 
 
 def test_proxy_password_is_neither_printed_nor_logged(tmp_path: Path) -> None:
-    log, broker = tmp_path / "log", f"b1.invalid:{closed_port().partition(':')[2]}"
+    log = tmp_path / "log"
+    broker = f"b1.invalid:{closed_port().partition(':')[2]}"
     with Socks(wants_login=True) as proxy:
         for login in ("ann:hunter%202", "ann:hunter3"):
             via = f"socks5://{login}@{proxy.address}"

@@ -43,7 +43,8 @@ def locked_out(*names: str) -> list[str]:
 async def test_cluster_list_restores_its_filter_and_cursor_when_reopened(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
-    known, place = make_known_clusters(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState()
+    known = make_known_clusters(*locked_out("eu-1", "eu-2", "us-1"))
+    place = ClusterListState()
     app = ClustersApp(known, place)
     async with app.run_test(size=(80, 24)) as pilot:
         await wait_for(app, pilot, "3 unknown")

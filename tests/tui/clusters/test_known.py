@@ -158,9 +158,11 @@ def test_read_only_flag_applies_even_if_the_profile_allows_writes(
 def test_only_changed_profiles_reconnect_after_a_config_reload(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
-    plain, dead = 'client."security.protocol" = "PLAINTEXT"\nalerts = { env = "HOOK" }', closed_port()
+    plain = 'client."security.protocol" = "PLAINTEXT"\nalerts = { env = "HOOK" }'
+    dead = closed_port()
     known = make_known_clusters(profile("same", dead, plain), profile("other", dead), profile("gone", dead))
-    same, other = feed_of(known, "same"), feed_of(known, "other")
+    same = feed_of(known, "same")
+    other = feed_of(known, "other")
     make_known_clusters(
         "# a comment\n", profile("same", dead, plain), profile("other", dead, "read_only = true")
     )

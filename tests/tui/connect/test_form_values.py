@@ -69,7 +69,8 @@ def test_connect_form_omits_credentials_that_the_cluster_does_not_require() -> N
 def test_saved_profile_finds_certificates_that_were_entered_as_relative_paths(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    here, file = tmp_path / "here", tmp_path / "elsewhere" / "config.toml"
+    here = tmp_path / "here"
+    file = tmp_path / "elsewhere" / "config.toml"
     here.mkdir()
     monkeypatch.chdir(here)
     for name in ("authority.pem", "client.pem"):

@@ -212,7 +212,8 @@ async def test_console_shows_no_error_if_its_state_directory_is_not_writable():
 
 
 def test_event_saved_by_two_concurrent_consoles_is_listed_only_once(tmp_path):
-    first, second = RunStore(tmp_path, "id"), RunStore(tmp_path, "id")
+    first = RunStore(tmp_path, "id")
+    second = RunStore(tmp_path, "id")
     shared = run_that_created("seen-by-both", NOW + 50, NOW + 200, created_at=NOW + 60)
     early = run_that_created("seen-by-one", NOW, NOW + 100)
     first.save(replace(early, groups=(*early.groups, *shared.groups)))

@@ -82,7 +82,8 @@ def test_old_snooze_does_not_hide_a_problem_that_may_have_recurred_between_sessi
     tmp_path: Path,
 ) -> None:
     """The next console cannot tell since when the broker is missing."""
-    path, red = tmp_path / "not-now.json", replace(GONE, severity=Severity.RED)
+    path = tmp_path / "not-now.json"
+    red = replace(GONE, severity=Severity.RED)
     first = SnoozedProblems(path)
     first.apply_to(ProblemsSnapshot((red,)), "one")
     first.toggle(red, 100.0)
@@ -108,7 +109,8 @@ def test_snooze_made_in_a_browser_session_is_not_saved_to_disk(
 
 
 def test_timed_snooze_expires_on_time_even_after_a_console_restart(tmp_path: Path) -> None:
-    path, now = tmp_path / "not-now.json", 100.0
+    path = tmp_path / "not-now.json"
+    now = 100.0
     snoozed = SnoozedProblems(path, lambda: now)
     snoozed.apply_to(BOTH, "one")
     snoozed.toggle(LATE, now)
@@ -123,7 +125,8 @@ def test_timed_snooze_expires_on_time_even_after_a_console_restart(tmp_path: Pat
 
 def test_two_consoles_on_one_cluster_do_not_overwrite_each_others_snoozes(tmp_path: Path) -> None:
     path = tmp_path / "not-now.json"
-    first, second = SnoozedProblems(path), SnoozedProblems(path)
+    first = SnoozedProblems(path)
+    second = SnoozedProblems(path)
     assert counted_keys(first, BOTH) == counted_keys(second, BOTH) == [LATE.key, GONE.key]
     first.toggle(LATE, 100.0)
     second.toggle(GONE, 101.0)

@@ -73,7 +73,8 @@ def test_bad_timestamps_draw_no_false_stop(pattern: str, lookup_s: float) -> Non
 
 @pytest.mark.parametrize(("lookup_s", "ago_s"), [(0, 70), (0, 310), (0, 700), (0.006, 310)])
 def test_changes_before_the_console_opened_are_marked_at_once(lookup_s: float, ago_s: int) -> None:
-    rng, levels = Random(ago_s), {"stop": (12, 0), "drop": (30, 10), "surge": (12, 36), "new": (0, 12)}
+    rng = Random(ago_s)
+    levels = {"stop": (12, 0), "drop": (30, 10), "surge": (12, 36), "new": (0, 12)}
     logs = FakeLogs(
         **{kind: log(arrivals(rng, [a] * (960 - ago_s) + [b] * ago_s)) for kind, (a, b) in levels.items()}
     )
@@ -131,7 +132,8 @@ def test_real_stop_stays_drawn_and_marked(earlier: list[int], live: list[int]) -
 
 def test_replay_keeps_recorded_stops_and_starts() -> None:
     *_, rates = watch({"t": [100] * 10 + [0] * 20, "u": [0] * 29 + [1]}, NOW)
-    stopped, began = (ActivityChange("t", NOW + 10, 100),), (ActivityChange("u", NOW + 30, 0),)
+    stopped = (ActivityChange("t", NOW + 10, 100),)
+    began = (ActivityChange("u", NOW + 30, 0),)
     shown = DisplayedChanges().add_to(replace(rates, changes=None, stopped=stopped, began=began))
     assert (shown.stopped, shown.began) == (stopped, began)
 

@@ -31,7 +31,8 @@ from tests.support.random_schemas import GeneratedSchema, schemas, text, without
 from tests.support.record_lines import json_line
 from tests.support.records import record
 
-READ, WRITTEN = 7, 9
+READ = 7
+WRITTEN = 9
 """Ids of the same schema where it is read, and where it is written."""
 GUIDS = {number: UUID(int=number) for number in (READ, WRITTEN)}
 
@@ -73,7 +74,8 @@ async def test_copying_schema_encoded_records_keeps_the_payload_bytes_and_replac
     for at, made in enumerate(islice(schemas(chance), count)):
         add(stub, "old", READ, made)
         add(stub, "new", WRITTEN, made)
-        was_named, is_named = chance.random() < 0.3, chance.random() < 0.3
+        was_named = chance.random() < 0.3
+        is_named = chance.random() < 0.3
         decoder = Decoder(SchemaRegistry(stub.url))
         encoders = fetch_latest_encoders(RegistryClient(stub.url, 5), "new", in_headers=is_named)
         payloads = [made.payload(chance) for _ in range(20)]
@@ -139,7 +141,8 @@ async def test_copying_to_a_reordered_avro_schema_keeps_the_value_types_or_is_re
     stub: StubRegistry, count: int
 ) -> None:
     """A union value that is ambiguous in the new schema is refused."""
-    chance, outcomes = random.Random(4711), Counter[str]()
+    chance = random.Random(4711)
+    outcomes = Counter[str]()
     for made in islice((one for one in schemas(chance) if one.kind == "AVRO"), count):
         schema = json.loads(made.schema)
         other = reordered(chance, schema)
@@ -201,7 +204,8 @@ def event(name: str, kind: object = "long") -> dict[str, Any]:
     return {"type": "record", "name": f"shop.{name}", "fields": [{"name": "cents", "type": kind}]}
 
 
-CHARGE, REFUND = event("Charge"), event("Refund")
+CHARGE = event("Charge")
+REFUND = event("Refund")
 PROTO = 'syntax = "proto3"; package shop; message {} {{ int64 cents = 1; }} message {} {{ int64 cents = 1; }}'
 
 

@@ -94,7 +94,8 @@ def put(content: Any, place: Place, value: object) -> None:
 
 def changes(before: Any, after: Any) -> list[Any]:
     """Return the new value of each leaf that differs, or None if it is gone."""
-    old, new = dict(leaves(before)), dict(leaves(after))
+    old = dict(leaves(before))
+    new = dict(leaves(after))
     return [new.get(place) for place in old | new if repr(old.get(place, ...)) != repr(new.get(place, ...))]
 
 
@@ -192,9 +193,11 @@ READERS: dict[str, Callable[[Any, bytes], Any]] = {
 async def test_editing_one_field_changes_nothing_else_even_if_the_producer_has_a_newer_schema(
     stub: StubRegistry, count: int
 ) -> None:
-    chance, outcomes = random.Random(4711), Counter[str]()
+    chance = random.Random(4711)
+    outcomes = Counter[str]()
     for made in islice(schemas(chance), count):
-        ours, part = older(chance, made), chance.choice(("key", "value"))
+        ours = older(chance, made)
+        part = chance.choice(("key", "value"))
         stub.add(7, ours.schema, ours.kind)
         stub.add_subject("new-value", ours.schema, kind=ours.kind)
         stub.responses["/subjects/new-value/versions/latest"] |= {"id": 7}
@@ -263,7 +266,8 @@ FORMATS: dict[str, tuple[Callable[[random.Random], bytes], Callable[[bytes], Any
 @pytest.mark.parametrize("name", FORMATS)
 def test_editing_one_field_in_a_format_changes_nothing_else(name: str, part: str) -> None:
     """JSON is compared word by word, so that its escapes and digits count."""
-    chance, (create, read) = random.Random(4711), FORMATS[name]
+    chance = random.Random(4711)
+    create, read = FORMATS[name]
     decoder = Decoder(formats=RecordFormats(**{part: DataFormat(name)}))
     for _ in range(40):
         data = create(chance)
@@ -314,7 +318,8 @@ def test_replaced_key_is_written_in_its_format_or_refused(
 
 
 def test_every_detected_key_format_is_copied_unedited_with_and_without_a_digest() -> None:
-    chance, decoder = random.Random(4711), Decoder(formats=AUTO_FORMATS)
+    chance = random.Random(4711)
+    decoder = Decoder(formats=AUTO_FORMATS)
     for _ in range(1_000):
         key = chance.choice((b"", b"berlin-shelf")) + chance.randbytes(chance.choice((1, 3, 4, 8, 16)))
         line = {"decoded": {}} | like_jq(json_line(record(key=key), decoder))
@@ -360,7 +365,8 @@ def avro(**fields: object) -> dict[str, Any]:
 ORDER = "message Order { string id = 1; string status = 2; }"
 NEWER = "message Order { string id = 1; string status = 2; string coupon = 5; }"
 RENUMBERED = "message Order { string id = 2; string status = 1; }"
-PAID, COUPON = b"\x0a\x02o7\x12\x04PAID", b"\x2a\x06WINTER"
+PAID = b"\x0a\x02o7\x12\x04PAID"
+COUPON = b"\x2a\x06WINTER"
 
 
 @pytest.mark.parametrize("prefix", [b"", PREFIX + b"\0"])
@@ -385,7 +391,8 @@ async def test_copy_to_another_layout_is_refused_only_if_it_would_lose_data(file
     assert files.produce(RENUMBERED, await files.export(ORDER, PAID)) == b"\x0a\x04PAID\x12\x02o7"
     with pytest.raises(ConfigError, match="has fields that its schema lacks"):
         files.produce(RENUMBERED, await files.export(ORDER, PAID + COUPON))
-    source, target = avro(id="long", name="string"), avro(name="string", id="long")
+    source = avro(id="long", name="string")
+    target = avro(name="string", id="long")
     with pytest.raises(ConfigError, match="has text that is not UTF-8"):
         files.produce(target, await files.export(source, b"\x02\x02\xff"))
     assert files.produce(target, await files.export(source, b"\x02\x08\\xff")) == b"\x08\\xff\x02"
@@ -412,7 +419,8 @@ LARGE_ID = 1234567890123456789
 def test_edit_that_moves_a_large_number_is_refused_only_if_it_was_rounded(edit: Callable[[Any], Any]) -> None:
     decoder = Decoder(formats=RecordFormats(value=DataFormat("json")))
     text = json_line(record(value=b'{"id":%d}' % LARGE_ID), decoder)
-    exact, rounded = json.loads(text), like_jq(text)
+    exact = json.loads(text)
+    rounded = like_jq(text)
     for line in (exact, rounded):
         line["decoded"]["value"] = edit(line["decoded"]["value"])
     assert json.loads(produce(exact).value or b"") == edit({"id": LARGE_ID})
@@ -439,7 +447,8 @@ def test_new_number_is_not_mistaken_for_a_rounded_one(
 
 @pytest.mark.parametrize("has_schema", [False, True])
 async def test_rounded_number_is_not_copied_to_the_key_or_a_header(files: Files, has_schema: bool) -> None:
-    schema, value = {"type": "object"}, b'{"id":%d,"micros":1799149603228001}' % LARGE_ID
+    schema = {"type": "object"}
+    value = b'{"id":%d,"micros":1799149603228001}' % LARGE_ID
     if has_schema:
         text = json.dumps(await files.export(schema, value))
     else:
@@ -487,7 +496,8 @@ async def test_field_that_an_edit_removes_is_not_copied_to_a_schema_that_lacks_i
 
 async def test_unknown_fields_move_with_their_list_item(files: Files) -> None:
     schema = "message Cart { repeated Item items = 1; } message Item { string sku = 1; int32 n = 2; }"
-    first, second = b"\x0a\x07\x0a\x01a\x10\x01\x28\x01", b"\x0a\x07\x0a\x01b\x10\x01\x28\x02"
+    first = b"\x0a\x07\x0a\x01a\x10\x01\x28\x01"
+    second = b"\x0a\x07\x0a\x01b\x10\x01\x28\x02"
     line = await files.export(schema, first + second)
     line["decoded"]["value"]["items"] = [{"sku": "b", "n": 9}, {"sku": "a", "n": 9}]
     assert files.produce(schema, line) == (second + first).replace(b"\x10\x01", b"\x10\x09")

@@ -40,7 +40,9 @@ def test_the_time_since_the_previous_record_is_formatted_with_a_sign(
 
 
 def test_only_a_fully_searched_topic_is_reported_as_having_no_match() -> None:
-    found, gap, unread = topic("a", 1), topic("b", 0), topic("c", 0, is_read_through=False)
+    found = topic("a", 1)
+    gap = topic("b", 0)
+    unread = topic("c", 0, is_read_through=False)
     assert (
         describe_topic_matches(search(found, gap, unread))
         == "Found in 1 of 3 topics; not in b; c not fully searched."

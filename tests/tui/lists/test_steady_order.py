@@ -16,7 +16,8 @@ def test_first_order_is_exact() -> None:
 
 @pytest.mark.parametrize("rate", [0.5, 5, 50])
 def test_equal_random_traffic_rarely_swaps(rate: float) -> None:
-    random, order = Random(1), SteadyOrder()
+    random = Random(1)
+    order = SteadyOrder()
     orders = [
         order.arrange({name: max(0, random.gauss(rate, (rate / 60) ** 0.5)) for name in "ab"})
         for _ in range(100)
@@ -41,7 +42,8 @@ def test_only_a_clear_lead_overtakes(later: dict[str, float], expected: str | li
 
 
 def test_small_steps_do_not_add_up_to_a_wrong_order() -> None:
-    order, names = SteadyOrder(), [f"t{number}" for number in range(30)]
+    order = SteadyOrder()
+    names = [f"t{number}" for number in range(30)]
     order.arrange({name: 1_000 - place for place, name in enumerate(names)})
     rates = {name: 100 * 1.05**place for place, name in enumerate(names)}
     arranged = order.arrange(rates)

@@ -167,9 +167,11 @@ def test_balance_is_suggested_only_if_the_full_broker_and_another_one_are_up(dow
 
 @pytest.mark.parametrize("seed", range(20))
 def test_replicas_are_suggested_exactly_if_the_planner_can_place_them(seed: int) -> None:
-    random, usable = Random(seed), LogDirUsage("/data", None, None, None)
+    random = Random(seed)
+    usable = LogDirUsage("/data", None, None, None)
     kinds = (usable, usable, replace(usable, is_cordoned=True), replace(usable, error="offline"))
-    directories, min_isr = {each: (random.choice(kinds),) for each in (1, 2, 3)}, random.randint(1, 2)
+    directories = {each: (random.choice(kinds),) for each in (1, 2, 3)}
+    min_isr = random.randint(1, 2)
     is_possible = [*directories[2], *directories[3]].count(usable) >= min_isr
     audit = topic("audit", [partition(0, (1,))], settings=TopicSettings(min_isr=min_isr))
     note = problems(kraft([audit], sizes=DiskSizes(directories=directories)))["one-copy:audit"]

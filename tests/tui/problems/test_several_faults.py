@@ -93,7 +93,8 @@ def problems(snapshot: ClusterSnapshot) -> ProblemsSnapshot:
 
 
 def health(snapshot: ClusterSnapshot, name: str) -> str:
-    found, context = snapshot.topics.get(name), PartitionRowContext(BrokerStates.from_snapshot(snapshot))
+    found = snapshot.topics.get(name)
+    context = PartitionRowContext(BrokerStates.from_snapshot(snapshot))
     return text(partition_row(found, partition_at(found.table, 0), context).cells[-1])
 
 

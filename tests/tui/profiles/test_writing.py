@@ -33,7 +33,8 @@ def test_adding_a_profile_creates_the_file_and_its_directory(tmp_path: Path) -> 
 
 
 def test_adding_a_profile_follows_a_symlink(tmp_path: Path) -> None:
-    real, link = tmp_path / "real.toml", tmp_path / "config.toml"
+    real = tmp_path / "real.toml"
+    link = tmp_path / "config.toml"
     real.write_text(BEFORE)
     link.symlink_to(real)
     add_profile(link, "b", {"bootstrap_servers": ["h:1"]})

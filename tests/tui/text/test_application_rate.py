@@ -45,7 +45,8 @@ def test_rate_excluding_internal_topics_is_unknown_before_the_first_sample() -> 
 
 
 def test_brokers_add_up_to_the_cluster_under_bursty_traffic_and_in_an_outage() -> None:
-    dice, cluster = random.Random(1), Cluster(topic("orders", (1, 2, 3)), topic("__consumer_offsets", (1,)))
+    dice = random.Random(1)
+    cluster = Cluster(topic("orders", (1, 2, 3)), topic("__consumer_offsets", (1,)))
     ends = [0, 0, 0]
     cluster.tick({"orders": ends, "__consumer_offsets": [0]})
     for second in range(1, 60):

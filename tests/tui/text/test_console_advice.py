@@ -11,7 +11,8 @@ from ktui.tui.text.console_commands import wrap_command
 
 def test_shell_reads_a_wrapped_command_as_the_original() -> None:
     seeded = random.Random(1)
-    script, expected = [], []
+    script = []
+    expected = []
     for _ in range(200):
         alphabet = seeded.choice(["ab-.:,", "ab '\"\\$"])
         words = ["".join(seeded.choices(alphabet, k=seeded.choice([1, 9, 40, 150]))) for _ in range(4)]

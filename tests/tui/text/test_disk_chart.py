@@ -78,7 +78,8 @@ def test_disk_chart_narrows_its_bars_to_fit_the_leaders_column() -> None:
 
 
 def test_disk_chart_shows_the_most_unevenly_placed_topic_before_and_after_balancing() -> None:
-    before, after = TopicShare("clicks", 1, 24, 144, 16), TopicShare("orders", 7, 5, 36, 4)
+    before = TopicShare("clicks", 1, 24, 144, 16)
+    after = TopicShare("orders", 7, 5, 36, 4)
     assert [*map(plain, concentration_lines(Concentration(before, after)))][1:] == [
         "before  clicks: 24 of 144 replicas on broker 1, fair share 16",
         "after   orders: 5 of 36 replicas on broker 7, fair share 4",

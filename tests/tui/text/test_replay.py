@@ -69,7 +69,8 @@ def test_invalid_replay_seek_position_is_rejected(text: str) -> None:
 def test_seeking_outside_a_recording_gives_a_message_with_its_start_or_end_time() -> None:
     utc = TimeFormatter(is_utc=True)
     assert out_of_range_message(parse_seek_target("0:10", PLAYING, utc), PLAYING, utc) == ""
-    before, after = "2026-11-24 02:14:00 UTC", "2026-11-25 02:14:00 UTC"
+    before = "2026-11-24 02:14:00 UTC"
+    after = "2026-11-25 02:14:00 UTC"
     assert out_of_range_message(parse_seek_target(before, PLAYING, utc), PLAYING, utc) == (
         f"{before} is before the start of the recording (2026-11-24 23:50:00 UTC)."
     )

@@ -27,7 +27,8 @@ console.open_console(bootstrap_servers="{closed_port()}", bootstrap_controllers=
 
 
 def fails() -> None:
-    password, topic = SECRETS[0], SECRETS[1]
+    password = SECRETS[0]
+    topic = SECRETS[1]
     try:
         raise KeyError(topic)
     except KeyError:

@@ -19,7 +19,8 @@ def test_input_thread_stops_reading_when_the_terminal_is_closed(monkeypatch: pyt
     read = os.read
     driver = BlockingInputDriver.__new__(BlockingInputDriver)
     driver.fileno, keyboard = os.pipe()
-    driver.exit_event, driver._debug = _SelectableEvent(), False
+    driver.exit_event = _SelectableEvent()
+    driver._debug = False
 
     def noted(source: int, most: int) -> bytes:
         data = read(source, most)
@@ -37,9 +38,13 @@ def test_input_thread_stops_reading_when_the_terminal_is_closed(monkeypatch: pyt
 
 def _reading(keyboard: bytes, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str], list[Exception]]:
     """Feed bytes to the driver, and return the resulting keys and fatal errors."""
-    driver, keys, errors = BlockingInputDriver.__new__(BlockingInputDriver), list[str](), list[Exception]()
+    driver = BlockingInputDriver.__new__(BlockingInputDriver)
+    keys = list[str]()
+    errors = list[Exception]()
     driver.fileno, end = os.pipe()
-    driver.exit_event, driver._debug, driver._report_error = _SelectableEvent(), False, errors.append
+    driver.exit_event = _SelectableEvent()
+    driver._debug = False
+    driver._report_error = errors.append
 
     def take(event: Message) -> None:
         assert isinstance(event, events.Key)
@@ -77,9 +82,11 @@ def test_the_input_thread_wakes_only_for_keys_and_shutdown(monkeypatch: pytest.M
         return select(sources, [], [], patience_s)
 
     monkeypatch.setattr(own_driver, "select", noted)
-    driver, came = BlockingInputDriver.__new__(BlockingInputDriver), SimpleQueue[Message]()
+    driver = BlockingInputDriver.__new__(BlockingInputDriver)
+    came = SimpleQueue[Message]()
     driver.fileno, keyboard = os.pipe()
-    driver.exit_event, driver._debug = _SelectableEvent(), False
+    driver.exit_event = _SelectableEvent()
+    driver._debug = False
     monkeypatch.setattr(driver, "process_message", came.put)
 
     def pressed(data: bytes) -> str:

@@ -35,7 +35,8 @@ def test_console_uses_the_real_terminal_size_even_if_environment_variables_disag
 
 
 def test_filter_can_be_typed_using_the_numeric_keypad():
-    slash, minus = b"\x1b[57410u", b"\x1b[57412u"
+    slash = b"\x1b[57410u"
+    minus = b"\x1b[57412u"
     with started() as terminal:
         terminal.wait_for("Topics  4")
         terminal.send(slash + b"x" + minus + b"y")

@@ -109,7 +109,8 @@ async def test_config_edit_shows_the_documentation_and_the_old_and_new_values(st
 async def test_console_responds_to_keystrokes_while_a_config_change_is_being_applied(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    may_apply, apply = asyncio.Event(), stage.cluster.operator.apply
+    may_apply = asyncio.Event()
+    apply = stage.cluster.operator.apply
 
     async def slowly(*arguments: Any, **options: Any) -> Any:
         await may_apply.wait()
@@ -423,7 +424,8 @@ async def test_undo_of_a_topic_deletion_mentions_the_backup_only_if_the_backup_f
     stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_finished: bool
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    name, backup = "gone" if has_finished else "payments", tmp_path / "backup.gz"
+    name = "gone" if has_finished else "payments"
+    backup = tmp_path / "backup.gz"
     if has_finished:
         backup.touch()
     definition = TopicDefinition(name, None, ((1,),), {}, backup)

@@ -37,7 +37,8 @@ async def test_connection_error_is_shown_while_the_console_retries() -> None:
 
 async def test_console_says_when_it_will_retry_after_authentication_fails() -> None:
     async with console() as ui:
-        ui.feed.error, ui.feed.login_waits_s = "b1:9092: SASL: no such user", 540.0
+        ui.feed.error = "b1:9092: SASL: no such user"
+        ui.feed.login_waits_s = 540.0
         await ui.pass_time(1)
         assert "Retrying authentication in 9m. Press r to retry now." in ui.text
         ui.feed.login_waits_s = float("inf")

@@ -89,7 +89,8 @@ async def test_cancel_balance_command_stops_the_reassignments_and_removes_the_th
 
 
 async def test_quitting_during_a_balance_needs_confirmation(monkeypatch: pytest.MonkeyPatch) -> None:
-    cluster, exits = UnevenCluster(), list[int]()
+    cluster = UnevenCluster()
+    exits = list[int]()
     cluster.stall()
     async with on_brokers(cluster) as ui:
         monkeypatch.setattr(ui.app, "leave", exits.append)

@@ -111,10 +111,8 @@ def test_lag_explanation_suggests_aborting_a_transaction_only_if_it_is_hanging(
 
 @pytest.mark.parametrize(("transaction", "last_word"), [(LIVE, "billing-tx"), (HANGING, "12")])
 def test_explanation_of_an_open_transaction_ends_with_its_command(transaction, last_word) -> None:
-    evidence, last_commit = (
-        OpenTransactionEvidence(transaction, 4),
-        LastCommit(("orders", 2), NOW - 30, True, 0),
-    )
+    evidence = OpenTransactionEvidence(transaction, 4)
+    last_commit = LastCommit(("orders", 2), NOW - 30, True, 0)
     finding = Finding(LagCause.OPEN_TRANSACTION, evidence, "orders", 2, 12, last_commit=last_commit)
     text = explain_finding(finding, NOW)
     assert "last moved 30s ago" in text

@@ -63,7 +63,8 @@ async def go(ui: Console, words: str, part: str) -> None:
 
 async def test_connector_with_a_failed_task_is_listed_first_with_the_error(ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
-    bad, good = ui.line_with(" bad  "), ui.line_with(" good ")
+    bad = ui.line_with(" bad  ")
+    good = ui.line_with(" good ")
     assert "1 task failed" in bad
     assert "3 of 4 running" in bad
     assert "running" in good

@@ -11,7 +11,9 @@ from tests.tui.scripted_feed import Clocks
 
 
 def test_redraw_interval_doubles_up_to_the_maximum_while_timers_fire_late() -> None:
-    clocks, timers, intervals = Clocks(), [], []
+    clocks = Clocks()
+    timers = []
+    intervals = []
     owner = SimpleNamespace(app=None, set_timer=lambda *timer: timers.append(timer))
     throttle = DrawThrottle(owner, lambda: False, clocks.monotonic)
     throttle.draw_now()
@@ -25,7 +27,9 @@ def test_redraw_interval_doubles_up_to_the_maximum_while_timers_fire_late() -> N
 
 
 def test_redraw_waits_once_for_a_key_that_is_being_handled() -> None:
-    timers, draws, app = [], [], Mock(OrderedKeysApp, is_handling_input=True)
+    timers = []
+    draws = []
+    app = Mock(OrderedKeysApp, is_handling_input=True)
     owner = SimpleNamespace(app=app, set_timer=lambda _, fire: timers.append(fire) or fire)
     throttle = DrawThrottle(owner, lambda: draws.append(1), Clocks().monotonic)
     throttle.request_draw()

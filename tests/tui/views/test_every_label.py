@@ -37,10 +37,12 @@ async def finish(ui: Console) -> None:
 def read_labels(table: BigTable, seen: Seen) -> None:
     """Add the visible labels to those seen before, none of which may have changed."""
     width, height = table.scrollable_content_region.size
-    top, is_map = table.scroll_offset.y, isinstance(table, Grid)
+    top = table.scroll_offset.y
+    is_map = isinstance(table, Grid)
     layout = table._painter.column_layout(width)
     for position in range(top, min(table.listed_rows.count, top + height - 1)):
-        row, text = table.listed_rows.row(position), table.render_line(position - top + 1).text[GUTTER:]
+        row = table.listed_rows.row(position)
+        text = table.render_line(position - top + 1).text[GUTTER:]
         for column in layout[:1] if is_map else (each for each in layout if each.spec.holds_names):
             name = row.key if is_map else plain(row.cells[column.index])
             label = text[column.start : column.start + column.width].strip()

@@ -84,11 +84,13 @@ def filters_for(row, state):
 @pytest.mark.thorough_except("changelog")
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
 async def test_each_object_that_a_row_names_finds_that_row(naming, monkeypatch, tmp_path):
-    missed, tried = [], 0
+    missed = []
+    tried = 0
     async with filled_console(monkeypatch, tmp_path, naming, SMALL) as ui:
         async for name in every_table(ui, naming):
             view = ui.app.pages.view
-            table, wanted = view.active_table, {}
+            table = view.active_table
+            wanted = {}
             for row in map(table.listed_rows.row, range(min(MAX_ROWS, table.listed_rows.count))):
                 for text in () if name in TEXT_ONLY else filters_for(row, ui.app.state):
                     wanted.setdefault(text, []).append(row.key)

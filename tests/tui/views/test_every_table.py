@@ -64,7 +64,9 @@ class Table:
 
     def __init__(self, ui: Console, name: str) -> None:
         assert isinstance(ui.app.pages.view, TableScreen)
-        self.ui, self.name, self.view = ui, name, ui.app.pages.view
+        self.ui = ui
+        self.name = name
+        self.view = ui.app.pages.view
         self.widget = self.view.active_table
 
     @property
@@ -127,7 +129,8 @@ async def check_table(table: Table) -> None:
 
 
 async def check_sorting(table: Table) -> None:
-    keys, columns = {row.key for row in table.rows}, table.view.sortable_columns()
+    keys = {row.key for row in table.rows}
+    columns = table.view.sortable_columns()
     assert len(columns) == len(table.widget.columns) or table.name == "connector/trace"
     for column in columns:
         orders = []
@@ -146,7 +149,9 @@ async def check_sorting(table: Table) -> None:
 
 async def check_sort_key_and_click(table: Table) -> None:
     await table.run("sort clear")
-    default, order, visited = table.view.effective_sort, [row.key for row in table.rows], []
+    default = table.view.effective_sort
+    order = [row.key for row in table.rows]
+    visited = []
     for _ in range(len(table.widget.columns) + 1):
         await table.run("sort")
         if (chosen := table.view._chosen_sort) is None:
@@ -202,7 +207,8 @@ async def check_export(table: Table) -> None:
         old.unlink()
     await table.run("export csv")
     await table.run("export json")
-    (csv_file,), (json_file,) = exported_files("csv"), exported_files("json")
+    (csv_file,) = exported_files("csv")
+    (json_file,) = exported_files("json")
     header, *lines = csv.reader(csv_file.read_text().splitlines(keepends=True))
     objects = json.loads(json_file.read_text())
     assert header == [*map(field_name, sorted(table.widget.columns, key=lambda each: each.export_position))]
@@ -222,7 +228,9 @@ async def check_export(table: Table) -> None:
 
 
 async def check_marking(table: Table) -> None:
-    ui, view, rows = table.ui, table.view, table.rows
+    ui = table.ui
+    view = table.view
+    rows = table.rows
     table.widget.move_to_index(0)
     if not table.widget.can_mark:
         first = view.current_selection()

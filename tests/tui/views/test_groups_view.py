@@ -302,7 +302,8 @@ async def test_abandoned_groups_come_last_until_the_user_sorts_by_time_lag() -> 
 
 
 def test_empty_group_has_one_name_on_all_screens() -> None:
-    group, idle = listed("idle", "Empty"), detail("idle", part(0, 5, 5), members=())
+    group = listed("idle", "Empty")
+    idle = detail("idle", part(0, 5, 5), members=())
     groups = view(group, details={"idle": idle})
     for cells in (
         group_row(group, idle, groups, 0).cells,

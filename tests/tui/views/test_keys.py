@@ -38,7 +38,8 @@ def test_key_bar_lists_the_available_commands() -> None:
 
 
 def test_key_bar_omits_a_command_that_is_left_without_a_key_binding() -> None:
-    offered, first = TOPICS | {"abort-transaction"}, {"abort-transaction": "abort"}
+    offered = TOPICS | {"abort-transaction"}
+    first = {"abort-transaction": "abort"}
     assert shown(offered, 80, first=first).startswith("H abort")
     assert "abort" not in shown(offered, 80, first=first, keymap={"abort-transaction": ""})
 

@@ -116,7 +116,8 @@ async def test_busy_brokers_give_fewer_topics_a_past_within_their_budget_of_time
 def test_lists_leave_enough_of_the_brokers_time_for_a_page(monkeypatch: pytest.MonkeyPatch) -> None:
     logs = brokers()
     logs.lookup_s = dict.fromkeys(NAMES, 0.001)
-    history, unread = TrafficHistory(logs), list(SNAPSHOT.topics)
+    history = TrafficHistory(logs)
+    unread = list(SNAPSHOT.topics)
 
     async def read_list() -> None:
         while topics := next_topics(unread, live(True).per_s, history.affordable_lookups(0.1)):
@@ -140,7 +141,8 @@ async def test_cluster_with_few_active_partitions_in_each_topic_is_read_whole() 
 async def test_lost_request_pauses_the_backfill_and_its_topics_are_retried_once(
     losses: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    search_offsets, is_losing = pacing.search_offsets, False
+    search_offsets = pacing.search_offsets
+    is_losing = False
 
     async def lose(link: Any, partitions: Any, *args: Any) -> None:
         if is_losing and NAMES[0] in partitions:
@@ -244,7 +246,8 @@ def test_busiest_topics_are_read_first_and_a_costly_one_once_half_of_the_budget_
 def test_busiest_topics_keep_their_past_if_reading_the_whole_cluster_runs_out_of_time(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    logs, snapshot = brokers(), kraft(list(SNAPSHOT.topics)[:20])
+    logs = brokers()
+    snapshot = kraft(list(SNAPSHOT.topics)[:20])
     logs.lookup_s = dict.fromkeys(NAMES, 0.001)
     query = backfill_query(snapshot, NOW_MS, lambda name: 1.0 + NAMES.index(name))
     past = trusted_past(run_virtual(TrafficHistory(logs).read(query), monkeypatch))
@@ -336,7 +339,8 @@ async def test_slow_start_is_retried_only_once() -> None:
 
 async def test_refresh_renews_the_budget_at_most_once_a_minute_and_not_while_a_broker_is_slow() -> None:
     async with opened_slowly(logs := brokers()) as ui:
-        paced, spent = ui.app.state.past_traffic._history._brokers[1], spent_lookups(ui)
+        paced = ui.app.state.past_traffic._history._brokers[1]
+        spent = spent_lookups(ui)
         logs.lookup_s = {NAMES[0]: 0.2}
         paced._slow_until = inf
         await ui.press("r")
@@ -346,7 +350,8 @@ async def test_refresh_renews_the_budget_at_most_once_a_minute_and_not_while_a_b
         paced._slow_until = 0
         await wait(ui, logs, 1)
         assert spent_lookups(ui) > spent
-        logs.lookup_s, spent = {}, spent_lookups(ui)
+        spent = spent_lookups(ui)
+        logs.lookup_s = {}
         await ui.press("r")
         assert "read again in" in ui.text
         await wait(ui, logs, 1)

@@ -40,7 +40,8 @@ USERS = ("ann", "bob", "cat")
 class Stage:
     def __init__(self, directory: Path) -> None:
         self.admin = admin = FakeAdmin()
-        self.groups, self.users = with_groups(admin), with_users(admin)
+        self.groups = with_groups(admin)
+        self.users = with_users(admin)
         self.groups.offsets = {name: {("orders", 0): 3, ("orders", 1): 4} for name in GROUPS}
         self.users.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in USERS}
         self.audit = directory / "audit.jsonl"
@@ -158,7 +159,8 @@ async def test_failed_bulk_change_reports_which_items_were_completed_and_which_w
 ) -> None:
     names = [f"user-{number:02}" for number in range(20)]
     stage.users.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in names}
-    operation, executor = OPERATIONS_BY_NAME["delete-user"], stage.cluster.operator
+    operation = OPERATIONS_BY_NAME["delete-user"]
+    executor = stage.cluster.operator
     batch = ChangeBatch(tuple(operation.build_change({"user": name, "mechanisms": ()}) for name in names))
     plans = await batch.plan(executor)
     del stage.users.users["user-10"]

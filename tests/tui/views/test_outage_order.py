@@ -21,7 +21,8 @@ from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, topic, w
 from tests.tui.group_builders import view
 from tests.tui.harness import Console, console
 
-LEDGER, LOGS = "revenue_ledger_entries", "kiosk_debug_logs"
+LEDGER = "revenue_ledger_entries"
+LOGS = "kiosk_debug_logs"
 
 
 def healthy(others: int = 40) -> ClusterSnapshot:
@@ -50,7 +51,8 @@ async def test_broken_rows_come_first_in_colour_until_the_user_sorts(
     async with console(healthy()) as ui:
         await ui.press(screen, "down")
         table = ui.app.pages.view.table
-        selected, count = table.cursor_key, table.model.count
+        selected = table.cursor_key
+        count = table.model.count
         await ui.publish(without_broker_2(healthy()))
         await ui.until(lambda: keys(ui, len(broken)) == broken)
         assert (table.cursor_key, table.model.count) == (selected, count)

@@ -95,7 +95,8 @@ async def test_rate_history_backfill_skips_a_broker_that_turns_out_to_be_slow(
 ) -> None:
     logs = brokers()
     async with open_console(logs, backfills=True) as ui:
-        source, live = ui.app.state.past_traffic, replace(ui.app.state.cluster_state, rates=LIVE)
+        source = ui.app.state.past_traffic
+        live = replace(ui.app.state.cluster_state, rates=LIVE)
         latency = LatencySnapshot({1: BrokerLatency(1, is_slow=is_slow)})
         source.backfill_if_due(live, NOW_MS)
         source.backfill_if_due(replace(live, latency=latency), NOW_MS)

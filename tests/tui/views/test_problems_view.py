@@ -65,7 +65,8 @@ async def test_problems_screen_suggests_unregistering_a_dead_broker_that_holds_n
 
 async def test_problem_list_cursor_moves_from_an_informational_item_to_a_new_problem() -> None:
     unused = broker(4, BrokerState.MISSING)
-    before, after = small(), without_broker_2(small())
+    before = small()
+    after = without_broker_2(small())
     async with console(replace(before, brokers=(*before.brokers, unused))) as ui:
         await ui.press("5")
         assert ":unregister 4" in ui.text

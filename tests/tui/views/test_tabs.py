@@ -49,7 +49,8 @@ def folded(width: int, current: str = "overview", **news: TextRun) -> str:
 
 
 def test_tabs_that_do_not_fit_fold_into_one_with_their_worst_badge() -> None:
-    warning, critical = TextRun("▲1", Tone.WARN), TextRun("✕1", Tone.BAD)
+    warning = TextRun("▲1", Tone.WARN)
+    critical = TextRun("✕1", Tone.BAD)
     assert folded(80).split()[-4:] == ["6", "Groups", "7-0", "more"]
     assert folded(80, events=warning).endswith("more▲")
     assert folded(80, events=warning, quorum=critical).endswith("more✕")
@@ -69,7 +70,8 @@ def test_every_shown_tab_has_its_name_and_keeps_its_place_when_badges_appear(wid
 
 def test_tab_bar_shows_every_shortcut_and_never_truncates_a_title_at_any_width() -> None:
     tabs = build_tabs({screen.name for screen in NUMBERED}, {}, {})
-    keys, titles = {tab.key for tab in tabs}, {tab.title for tab in tabs}
+    keys = {tab.key for tab in tabs}
+    titles = {tab.title for tab in tabs}
     for width in range(60, 130, 5):
         for current in tabs:
             text = "".join(plain(runs) for _, runs in arrange(tabs, current.name, width))

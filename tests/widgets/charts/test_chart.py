@@ -78,7 +78,8 @@ async def test_chart_is_not_redrawn_for_equal_data(drawings: list[float]) -> Non
     chart = CountingChart(data(), pace_s=0)
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:
         await pilot.pause()
-        chart.rendered, drawn = [], len(drawings)
+        chart.rendered = []
+        drawn = len(drawings)
         chart.show(data())
         await pilot.pause()
         assert (chart.rendered, len(drawings)) == ([], drawn)

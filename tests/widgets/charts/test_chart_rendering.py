@@ -62,7 +62,8 @@ def test_a_chart_labels_both_axes() -> None:
 def test_chart_draws_the_minimum_and_maximum_on_the_bottom_and_top_rows() -> None:
     values = tuple(10_000.0 if second == 150 else 0.0 for second in range(SECONDS))
     shown = lines(one(values=values))
-    top, bottom = shown[2].partition("┤")[2], shown[-3].partition("┤")[2]
+    top = shown[2].partition("┤")[2]
+    bottom = shown[-3].partition("┤")[2]
     axes = read_axes("\n".join(shown), START)
     (peak,) = [column for column, character in enumerate(shown[2]) if character in BLOCKS]
     assert top.strip()

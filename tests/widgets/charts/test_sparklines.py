@@ -53,7 +53,8 @@ def test_sparkline_is_scaled_from_zero_to_its_highest_value(values: Values, draw
 
 
 def test_sparklines_with_a_shared_scale_are_drawn_relative_to_the_same_maximum() -> None:
-    busy, calm = (9000.0, 4500.0), (9.0, 0.0)
+    busy = (9000.0, 4500.0)
+    calm = (9.0, 0.0)
     top = max(peak(busy, 2), peak(calm, 2))
     assert (render_sparkline(busy, 2, top=top), render_sparkline(calm, 2, top=top)) == ("█▅", "▂▁")
     assert render_sparkline((20.0,), 1, top=10.0) == "█"

@@ -95,7 +95,9 @@ async def test_tail_list_redraws_only_the_lines_that_changed() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 3))
         await pilot.pause()
-        app.lines.rendered, app.lines.refreshed, draws = [], [], app.lines.draws
+        draws = app.lines.draws
+        app.lines.rendered = []
+        app.lines.refreshed = []
         app.lines.show(Numbered(0, 3))
         await pilot.pause()
         assert (app.lines.rendered, app.lines.refreshed, app.lines.draws) == ([], [], draws)

@@ -17,7 +17,8 @@ from ktui.widgets.output.flow_control import FlowControlledApp
 
 def random_box(dice: random.Random, text: str) -> Static:
     box = Static(text * 200)
-    box.styles.width, box.styles.height = dice.randrange(1, 50), dice.randrange(6)
+    box.styles.width = dice.randrange(1, 50)
+    box.styles.height = dice.randrange(6)
     box.styles.offset = dice.randrange(-8, 30), dice.randrange(-4, 4)
     box.styles.background = dice.choice(("red", "blue 50%", "transparent"))
     return box
@@ -25,7 +26,8 @@ def random_box(dice: random.Random, text: str) -> Static:
 
 @pytest.mark.parametrize("seed", range(3))
 async def test_frames_of_overlapping_and_clipped_widgets_equal_textuals(seed: int) -> None:
-    dice, app = random.Random(seed), FlowControlledApp[None]()
+    dice = random.Random(seed)
+    app = FlowControlledApp[None]()
     async with app.run_test(size=(40, 20)) as pilot:
         boxes = [random_box(dice, text) for text in "abc日efghij"]
         await app.mount(VerticalScroll(*boxes[:6]), Container(*boxes[6:9]), boxes[9])
@@ -47,7 +49,8 @@ async def test_changed_line_renders_neither_containers_nor_neighbours(
     async with app.run_test() as pilot:
         if is_dialog:
             await app.push_screen(ModalScreen())
-        changed, neighbour = Static("a"), Static("b")
+        changed = Static("a")
+        neighbour = Static("b")
         await app.mount(container := Container(changed, neighbour))
         await pilot.pause()
         renders = {

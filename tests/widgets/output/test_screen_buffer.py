@@ -46,10 +46,12 @@ def whole(dice: random.Random) -> LayoutUpdate:
 
 def part(dice: random.Random) -> ChopsUpdate:
     """Return an update for some columns of one row."""
-    row, start = dice.randrange(SIZE.height), dice.randrange(EDGE, SIZE.width - 1)
+    row = dice.randrange(SIZE.height)
+    start = dice.randrange(EDGE, SIZE.width - 1)
     end = dice.randrange(start + 1, SIZE.width + 1)
     if dice.random() < 0.3:
-        start, end = 0, EDGE
+        start = 0
+        end = EDGE
     chops: list[dict[int, Strip | None]] = [{} for _ in range(SIZE.height)]
     chops[row] = {start: strip(dice, end - start, STEADY if start else WIDE)}
     return ChopsUpdate(chops, [(row, start, end)], [[end] for _ in range(SIZE.height)])
@@ -63,7 +65,9 @@ def test_applying_screen_diffs_gives_the_same_screen_as_unmodified_textual_outpu
     dice = random.Random(20)
     console = Console(color_system="truecolor", force_terminal=True)
     for _ in range(40):
-        copy, shown, written = ScreenBuffer(SIZE, ColorSystem.TRUECOLOR), Emulator(*SIZE), Emulator(*SIZE)
+        copy = ScreenBuffer(SIZE, ColorSystem.TRUECOLOR)
+        shown = Emulator(*SIZE)
+        written = Emulator(*SIZE)
         for turn in range(8):
             update = part(dice) if turn and dice.random() < 0.8 else whole(dice)
             copy.apply_update(update)

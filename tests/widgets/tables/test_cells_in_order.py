@@ -8,7 +8,9 @@ from ktui.widgets.tables.rows import cells_in_order
 from ktui.widgets.text.cells import ColumnSpec, TextRun
 
 COLUMNS = (ColumnSpec("name", "NAME", 10), ColumnSpec("size", "SIZE", 5))
-NAME, SIZE, BLANK = TextRun("orders"), TextRun("12G"), TextRun("")
+NAME = TextRun("orders")
+SIZE = TextRun("12G")
+BLANK = TextRun("")
 
 
 def test_cells_follow_the_columns() -> None:

@@ -38,10 +38,12 @@ def random_cell(dice: random.Random) -> Cell:
 
 @pytest.mark.parametrize("seed", range(3))
 async def test_cached_rows_equal_fresh_ones_as_data_columns_and_themes_change(seed: int) -> None:
-    dice, app = random.Random(seed), TableApp()
+    dice = random.Random(seed)
+    app = TableApp()
     cells = [random_cell(dice) for _ in range(15)]
     async with app.run_test() as pilot:
-        painter, styles = app.table._painter, app.table._tones
+        painter = app.table._painter
+        styles = app.table._tones
         for step in range(60):
             if step % 20 == 10:
                 app.theme = "textual-light" if app.current_theme.dark else "textual-dark"
@@ -69,7 +71,8 @@ async def test_cached_rows_equal_fresh_ones_as_data_columns_and_themes_change(se
 
 
 async def test_only_new_cells_are_fitted_and_the_cache_stays_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
-    app, names = TableApp(), LETTERS[:10]
+    app = TableApp()
+    names = LETTERS[:10]
     async with app.run_test() as pilot:
         await pilot.pause()
         app.table.show(Names(names))

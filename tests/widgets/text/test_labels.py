@@ -34,7 +34,8 @@ def labels_of(names: list[str], width: int) -> tuple[str, dict[str, str]]:
 def test_labels_fit_differ_quote_their_names_and_ignore_the_order(naming: Naming) -> None:
     generator = random.Random(naming.__name__)
     for _ in range(40):
-        names, width = random_names(generator, naming), generator.randint(6, 70)
+        names = random_names(generator, naming)
+        width = generator.randint(6, 70)
         prefix, shown = labels_of(names, width)
         assert len(set(shown.values())) == len(names)
         assert all(0 < text_width(label) <= width for label in shown.values())

@@ -171,7 +171,8 @@ def _list_columns(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> lis
 def _detail_lines(
     snapshot: ClusterSnapshot, problems: Sequence[Problem], broker: Broker, facts: Json
 ) -> Iterator[str]:
-    total, free = facts["disk_total_bytes"], facts["disk_free_bytes"]
+    total = facts["disk_total_bytes"]
+    free = facts["disk_free_bytes"]
     used = f"{_used_percent(total, free)} used, {size_with_unit(free)} free"
     details = {
         "Broker": broker.id,

@@ -26,7 +26,9 @@ from ktui.tui.text.sanitise import safe
 
 def handle_log_level(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui broker log-level` with the parsed options, and exit the process."""
-    operation, as_json, as_csv = SetLogLevelOperation(), given["as_json"], given["as_csv"]
+    operation = SetLogLevelOperation()
+    as_json = given["as_json"]
+    as_csv = given["as_csv"]
     values = parse_field_values(operation, given)
     if values["level"] is None:
         if values["duration_ms"] is not None:

@@ -112,7 +112,8 @@ async def _poll_until_safe(
     """Repeat the stop check, and return the first yes, or the last verdicts if time runs out or waiting cannot help."""
     snapshot = require_topics(await cluster.confirmed_snapshot())
     print_read_failures(fault for fault in snapshot.faults if fault.what == MIN_ISR)
-    nodes, timeout_s = _selected_nodes(snapshot, ids, rack), cluster.target.timeout_s
+    nodes = _selected_nodes(snapshot, ids, rack)
+    timeout_s = cluster.target.timeout_s
     probes = StopProbes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
     check = StopCheck(
         cluster.pool,
@@ -133,7 +134,8 @@ async def _poll_until_safe(
             ):
                 return assessment
             continue
-        was_partial, snapshot = snapshot.is_partial, await cluster.snapshot()
+        was_partial = snapshot.is_partial
+        snapshot = await cluster.snapshot()
         if not snapshot.is_partial:
             if not was_partial:  # otherwise the yes may predate the latest metadata
                 return assessment

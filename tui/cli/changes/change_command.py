@@ -69,7 +69,8 @@ class ChangeCommand(StrictCommand):
         `besides` lists additional parameters.
         """
         super().__init__(name, help=text, params=[*besides])
-        self._operation, self._handler_path = operation, runs
+        self._operation = operation
+        self._handler_path = runs
         self._custom_parameters = in_place_of or {}
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
@@ -109,7 +110,8 @@ class ChangeCommand(StrictCommand):
         from ktui.adapters.changes.registry import operation_for
         from ktui.tui.cli.changes.run_change import change_cluster
 
-        confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(VALIDATE_ONLY, False)
+        confirmed = given.pop(CONFIRMED, None)
+        validate_only = given.pop(VALIDATE_ONLY, False)
         change = operation.build_change(parse_field_values(operation, given))
         operation_for(change).check(change)
         run_command(

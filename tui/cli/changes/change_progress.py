@@ -16,7 +16,8 @@ from ktui.tui.text.sanitise import safe
 @contextmanager
 def terminal_progress() -> Iterator[Callable[[str], None]]:
     """Yield a function that shows a line of progress if standard error is a terminal, and clear it afterwards."""
-    line, is_terminal = ProgressLine(), sys.stderr.isatty()
+    line = ProgressLine()
+    is_terminal = sys.stderr.isatty()
     try:
         yield lambda text: line.show(safe(text) if is_terminal else "")
     finally:

@@ -67,7 +67,8 @@ async def _print_past(target: ConnectionConfig, since: float, *, as_json: bool) 
         query = PastQuery(now := time.time(), now - since, _RECORDING_CPU_S)
         past = await read_past(cluster.live, snapshot, query, find_recordings)
         past = await with_epoch_hint(past, cluster.live, snapshot)
-    output, lines = AsyncStdout(), past_json_lines(past) if as_json else past_text_lines(past)
+    output = AsyncStdout()
+    lines = past_json_lines(past) if as_json else past_text_lines(past)
     while batch := list(islice(lines, MAX_LINES_PER_WRITE)):
         await output.write(batch)
     if not as_json and not (past.source and past.source.is_continuous):

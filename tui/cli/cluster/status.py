@@ -200,7 +200,9 @@ def _print_report(
     from ktui.tui.cli.cluster.status_text import status_lines
     from ktui.tui.cli.printing import print_json
 
-    snapshot, connectors, problems = report.snapshot, report.connectors, report.wrong
+    snapshot = report.snapshot
+    connectors = report.connectors
+    problems = report.wrong
     if as_json:
         with naming_cluster(options_with_zookeeper(target)):
             document = {

@@ -90,7 +90,8 @@ class ProfileStatus:
 
     def record_result(self, look: StatusReport | None, error: str | None = None) -> None:
         """Store the result of a check, which is either a report or an error."""
-        self.look, self.error = look, error
+        self.look = look
+        self.error = error
         self.seen_at = self.seen_at if look is None else time.monotonic()
         self.is_told.set()
 
@@ -204,7 +205,8 @@ async def _check_profile(status: ProfileStatus, given: dict[str, Any]) -> None:
         if isinstance(target, Exception):
             raise target
         print_connection_notes(target)
-        target, is_watching = replace(target, timeout_s=given["timeout_s"]), given["watch_s"] is not None
+        target = replace(target, timeout_s=given["timeout_s"])
+        is_watching = given["watch_s"] is not None
         async with open_cluster(
             target, counts_hidden=True, scope=LIVE if is_watching else WHOLE_CLUSTER, role=Role.STATUS
         ) as cluster:
@@ -303,7 +305,9 @@ def _status_row(status: ProfileStatus) -> tuple[str, ...]:
     first = (safe(status.profile.name), safe(status.profile.environment or "-"), status.state)
     if status.look is None:
         return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(status.error or ""))
-    snapshot, problems, worst = status.look.snapshot, status.look.wrong, status.worst
+    snapshot = status.look.snapshot
+    problems = status.look.wrong
+    worst = status.worst
     summary = (
         []
         if worst is None

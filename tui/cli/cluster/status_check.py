@@ -147,7 +147,8 @@ def _has_unread_groups(snapshot: ClusterSnapshot, groups: GroupsSnapshot) -> boo
     from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY
     from ktui.adapters.groups.jobs import JobKind
 
-    subjects, never_reached = {*JobKind, OFFLINE_FAILURE_KEY[0]}, never_reached_brokers(snapshot.faults)
+    subjects = {*JobKind, OFFLINE_FAILURE_KEY[0]}
+    never_reached = never_reached_brokers(snapshot.faults)
     return any(
         fault.what in subjects and fault.broker not in never_reached for fault in failed_reads(groups.faults)
     )

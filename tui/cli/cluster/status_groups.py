@@ -37,7 +37,8 @@ def _needs_observation(detail: GroupDetail) -> bool:
 
 def _stopped_groups(details: Iterable[GroupDetail]) -> list[GroupDetail]:
     """Return the groups whose last activity is needed. Those that can be losing records come first."""
-    older, recent = [], []
+    older = []
+    recent = []
     for detail in details:
         is_stopped = detail.manned_at is None and detail.status is LagStatus.STOPPED
         if stopped_before_monitoring(detail):

@@ -138,10 +138,8 @@ def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
     if not snapshot.brokers_loaded:
         yield "Brokers     unknown"
         return
-    up, unreachable = (
-        count_brokers_up(snapshot, problems),
-        len(brokers_in(snapshot, NodeCondition.UNREACHABLE)),
-    )
+    up = count_brokers_up(snapshot, problems)
+    unreachable = len(brokers_in(snapshot, NodeCondition.UNREACHABLE))
     if snapshot.authentication_fault is not None:
         yield "Brokers     unknown, because ktui cannot authenticate"
     elif snapshot.has_bootstrap_failed:
@@ -199,7 +197,8 @@ def _labelled_brokers(snapshot: ClusterSnapshot, problems: Sequence[Problem]) ->
         )
         version = f"  {broker.release}" if broker.release else ""
         rack = f"  rack {safe(broker.rack)}" if broker.rack else ""
-        address, state = _format_address(broker), _broker_state_text(broker, snapshot, problems)
+        address = _format_address(broker)
+        state = _broker_state_text(broker, snapshot, problems)
         yield f"  {broker.id:>5}  {address:<{width}}  {state:<14} {numbers}{version}{rack}"
 
 

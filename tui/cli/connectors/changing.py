@@ -34,7 +34,8 @@ def handle_connector_change(
     workers = create_workers(target)
     is_new = operation.change is CreateConnector
     change = operation.build_change({**parse_field_values(operation, given), "worker": workers[0]})
-    name, confirmed = change.connector, given.get(CONFIRMED)
+    name = change.connector
+    confirmed = given.get(CONFIRMED)
 
     async def run() -> int:
         """Find the worker that is responsible for the connector, and apply the change there."""
@@ -69,7 +70,8 @@ async def change_connector(
     except NothingToDoError as nothing:
         print_error(str(nothing))
         code = ExitCode.DONE
-    documents, faults = [], []
+    documents = []
+    faults = []
     try:
         documents.append(connector_summary(await worker.connector(name), {}))
     except AdapterError as error:

@@ -24,7 +24,8 @@ _PROGRESS_INTERVAL_S: Final = 5.0
 
 def send_back(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui dlq send-back` with the parsed options, and exit the process."""
-    executes, as_json = given.pop("executes"), given.pop("as_json")
+    executes = given.pop("executes")
+    as_json = given.pop("as_json")
     confirmed = given.pop(CONFIRMED)
     operation = OPERATIONS_BY_NAME["send-back"]
     change = operation.build_change(

@@ -61,7 +61,8 @@ class Layout:
     """The columns of a table, divided between the grid and the places around it."""
 
     def __init__(self, columns: Sequence[Column], width: int, optional: Sequence[str] = ()) -> None:
-        self._columns, self._width = columns, width
+        self._columns = columns
+        self._width = width
         self._optional = optional
         self.omitted: list[Column] = []
         """The optional columns that made room for the names, which a footnote lists."""

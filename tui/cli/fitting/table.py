@@ -75,7 +75,9 @@ def _detail_lines(column: Column, cell: str, width: int, indent: str) -> Iterato
 
 
 def _row_lines(grid: Sequence[Column], cells: Sequence[str], width: int, indent: str) -> list[str]:
-    lines, used, start = [""], 0, len(indent)
+    lines = [""]
+    used = 0
+    start = len(indent)
     for column, cell in zip(grid, cells, strict=True):
         size = printed_width(cell)
         at = start + column.width - size if column.is_right else start

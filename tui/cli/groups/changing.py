@@ -55,7 +55,8 @@ def reset(target: ConnectionConfig, given: dict[str, Any]) -> None:
     With only `--export`, it prints the current offsets. Otherwise it shows or applies the reset.
     """
     groups = tuple(dict.fromkeys(given.pop("groups")))
-    exports, executes = given.pop("exports"), given.pop("executes")
+    exports = given.pop("exports")
+    executes = given.pop("executes")
     confirmed = given.pop(CONFIRMED)
     if exports and not executes and not has_reset_target(given):
         run_command(lambda: export_offsets(target, groups, given["only"]))
@@ -168,7 +169,8 @@ async def _apply_plans(
     The caller has had the harms confirmed. It puts blocked plans first, so that the guards reject them before
     any request is sent.
     """
-    codes, remaining = [], list(plans)
+    codes = []
+    remaining = list(plans)
     try:
         while remaining:
             plan = remaining.pop(0)

@@ -48,7 +48,8 @@ async def list_groups(
             )
         else:
             lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s, prefetch=prefetch)
-            groups, details = await _fetch_groups(lister), None
+            groups = await _fetch_groups(lister)
+            details = None
         reason = None if groups else no_groups_reason(await cluster.with_internal_topics(snapshot))
     save_names(target, "groups", (group.name for group in groups))
     rows, unmatched = _select_groups(groups, patterns)

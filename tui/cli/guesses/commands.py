@@ -48,11 +48,14 @@ def _split(context: click.Context, args: Sequence[str]) -> tuple[list[str], list
         if isinstance(option, click.Option)
         for flag in option.opts
     }
-    words, options, rest = list[str](), list[str](), list(args)
+    words = list[str]()
+    options = list[str]()
+    rest = list(args)
     while rest and (not rest[0].startswith("-") or rest[0].partition("=")[0] in takes_value):
         if rest[0].startswith("-"):
             count = 2 if takes_value.get(rest[0]) else 1
-            options, rest = options + rest[:count], rest[count:]
+            options = options + rest[:count]
+            rest = rest[count:]
         else:
             words.append(rest.pop(0))
     return words, options + rest
@@ -62,7 +65,8 @@ class _Guess:
     """The interpretation of the words of one command line. It may remove an action flag from `options`."""
 
     def __init__(self, context: click.Context, options: list[str]) -> None:
-        self._context, self._options = context, options
+        self._context = context
+        self._options = options
         self._root = cast("click.Group", context.command)
         self._names = self._root.list_commands(context)
 
@@ -110,7 +114,8 @@ class _Guess:
         """Return the command for the longest known phrase. Raises UsageError if the phrase only has a pointer."""
         for length in range(min(len(words), _LONGEST_PHRASE), 0, -1):
             for first in (words[0], self._noun(words[0]) or ""):
-                phrase, rest = " ".join([first, *words[1:length]]), words[length:]
+                phrase = " ".join([first, *words[1:length]])
+                rest = words[length:]
                 if phrase in POINTERS:
                     self._fail(f"No such command {' '.join(words[:length])!r}. {POINTERS[phrase]}")
                 # In `cluster stop`, the second word is not an argument of `status`.

@@ -100,7 +100,8 @@ def check_short_option(context: click.Context, flag: str, value: str) -> None:
         kind = "a profile"
     else:
         meant = [each for each in ["--config" if "=" in value else "--max"] if each in flags]
-        meant, kind = [] if Path(value).exists() else meant, "a file of client properties"
+        meant = [] if Path(value).exists() else meant
+        kind = "a file of client properties"
     if meant:
         shown = value if value.isdecimal() else "KEY=VALUE"
         raise click.UsageError(f"{flag} names {kind}. Did you mean '{meant[0]} {shown}'?", context)

@@ -33,7 +33,8 @@ _PACE_OPTIONS: Final = {"limit": "--limit", "throttle": "--throttle", "moves_per
 
 def handle_balance(target: ConnectionConfig, given: dict[str, Any]) -> NoReturn:
     """Run `ktui partition balance` with the parsed options, and exit the process."""
-    operation, as_json = BalanceDisksOperation(), given["as_json"]
+    operation = BalanceDisksOperation()
+    as_json = given["as_json"]
     values = parse_field_values(operation, given)
     if given["cancel"]:
         _reject_options(given, "--cancel", {**_PLANNING_OPTIONS, **_PACE_OPTIONS, "resume": "--resume"})

@@ -71,11 +71,13 @@ class RunProgress:
         """Show a progress report, unless it is too soon after a similar one."""
         if progress.stage in (ChangeStage.CHECKING, ChangeStage.SENT, ChangeStage.INTERRUPTED):
             return
-        text, now = safe(progress.sentence), self._monotonic()
+        text = safe(progress.sentence)
+        now = self._monotonic()
         status, _, warning = text.partition(". ")
         is_routine = text.startswith(_ROUTINE)
         kind = _FIGURES.sub("", warning) if is_routine else status.partition(" done")[0]
-        is_new, self._kind = kind != self._kind, kind
+        is_new = kind != self._kind
+        self._kind = kind
         is_due = not self._is_terminal and now - self._printed_at >= LOG_INTERVAL_S
         if is_due or (is_new and (kind or not self._is_terminal)):
             self._line.show("")

@@ -93,7 +93,8 @@ def handle_reassign(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition reassign` with the parsed options, and exit the process."""
     operation = ReassignOperation()
     change = operation.build_change(parse_field_values(operation, given))
-    executes, waits = given["is_real"], not given["no_wait"]
+    executes = given["is_real"]
+    waits = not given["no_wait"]
     operation.check(replace(change, waits=waits))
     run_command(
         lambda: reassign(
@@ -126,7 +127,8 @@ async def reassign(
     moves = wanted.explicit_moves(print_note)
     async with open_cluster(target, for_change=True) as cluster:
         snapshot = require_topics(await cluster.snapshot())
-        operator, placement = cluster.operator, None
+        operator = cluster.operator
+        placement = None
         if moves is None:
             placement = await wanted.plan(operator.admin, snapshot, target.timeout_s)
             moves = {move.partition: move.after for move in placement.moves}

@@ -148,7 +148,8 @@ def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
     from ktui.tui.text.formats import age
     from ktui.tui.text.times import TimeFormatter
 
-    tape, times = player.tape, TimeFormatter(is_utc=True)
+    tape = player.tape
+    times = TimeFormatter(is_utc=True)
     range_note = _seek_to_start(player, given, times, otherwise=tape.ends_at, with_past=True)
     if range_note:
         print_error(f"note: {range_note}")

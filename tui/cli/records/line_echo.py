@@ -12,7 +12,8 @@ class LineEcho:
     """A writer of text and relative cursor movements. It assumes that a long line starts in the first column."""
 
     def __init__(self, write: Callable[[str], object], columns: Callable[[], int]) -> None:
-        self._write, self._columns = write, columns
+        self._write = write
+        self._columns = columns
 
     def show(self, text: str) -> None:
         self._write("\n".join(map(safe, text.split("\n"))))
@@ -21,7 +22,8 @@ class LineEcho:
         """Move the cursor between two characters of the line."""
         if start == end:
             return
-        (row, column), (new_row, new_column) = self._position(line[:start]), self._position(line[:end])
+        row, column = self._position(line[:start])
+        new_row, new_column = self._position(line[:end])
         if row and not column and start == len(line):
             # After filling a row, the cursor stays in it until another character is written.
             self._write(" \r")
@@ -31,13 +33,15 @@ class LineEcho:
 
     def erase(self, line: Sequence[str], start: int) -> None:
         """Blank the line from the cursor, which is at `start`. Within one row, even a dumb terminal can do this."""
-        (row, column), (last_row, last_column) = self._position(line[:start]), self._position(line)
+        row, column = self._position(line[:start])
+        last_row, last_column = self._position(line)
         count = last_column - column
         self._write(" " * count + "\b" * count if row == last_row else "\x1b[J")
 
     def _position(self, characters: Sequence[str]) -> tuple[int, int]:
         """Return the row and column that follow these characters."""
-        text, columns = safe("".join(characters)), self._columns()
+        text = safe("".join(characters))
+        columns = self._columns()
         if text.isascii():
             return divmod(len(text), columns)
         cells = 0

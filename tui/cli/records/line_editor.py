@@ -34,7 +34,9 @@ class LineEditor:
         `deliver` receives what a read would return: a line, or no bytes at the end. `interrupt` receives the index
         of a key that does not edit.
         """
-        self._keys, self._deliver, self._interrupt = keys, deliver, interrupt
+        self._keys = keys
+        self._deliver = deliver
+        self._interrupt = interrupt
         self._echo = LineEcho(echo, columns)
         self._cursor = 0
         self._decode = getincrementaldecoder("utf-8")("surrogateescape").decode
@@ -75,7 +77,9 @@ class LineEditor:
     def take_line(self) -> str:
         """Remove and return the unfinished line, which stays on the screen."""
         self._move_to(len(self.line))
-        text, self.line, self._cursor = "".join(self.line), [], 0
+        text = "".join(self.line)
+        self.line = []
+        self._cursor = 0
         return text
 
     def _press(self, key: str) -> None:

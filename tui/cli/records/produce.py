@@ -50,7 +50,8 @@ def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
         values.pop, ("topic", "largest_record", "schema_registry", "message", "names_in_headers")
     )
     subjects = values.pop("key_subject"), values.pop("value_subject")
-    partitioner, ignores_tiered_storage = values.pop("partitioner"), values.pop("ignores_tiered_storage")
+    partitioner = values.pop("partitioner")
+    ignores_tiered_storage = values.pop("ignores_tiered_storage")
     if partitioner is not None and (values["partition"] is not None or values["keep_partition"]):
         raise ConfigError("--partitioner cannot be used with --partition or --keep-partition")
     is_single_record = values.pop("is_single_record")

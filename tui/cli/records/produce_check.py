@@ -78,7 +78,8 @@ class ProduceCheck:
 
     def release(self, following: NewRecord | None = None) -> Iterator[CheckedItem]:
         """Yield the record that was held back, if any, given the next one or the end of the input."""
-        held, self._held = self._held, None
+        held = self._held
+        self._held = None
         if held is not None:
             yield from self._checked(
                 held, is_fragment=following is not None and self._continues(held, following)

@@ -191,7 +191,8 @@ async def _run_produce(
     target: ConnectionConfig, change: Produce, records: InputRecords, *, as_json: bool
 ) -> int:
     """Plan and apply the change, print its result and return the exit code."""
-    topic, tally = change.topic, change.tally
+    topic = change.topic
+    tally = change.tally
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         with in_background(_preload_if_distant()):
             await cluster.wait_until_reachable()

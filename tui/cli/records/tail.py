@@ -226,7 +226,8 @@ def build_tail_spec(
     partitioner: str | None = None,
 ) -> TailSpec:
     """Build a `TailSpec` from the command-line options. Raises UsageError if they are invalid or contradictory."""
-    detects_keys, key_format = key_format is None, key_format or DataFormat.TEXT
+    detects_keys = key_format is None
+    key_format = key_format or DataFormat.TEXT
     now_ms = time.time_ns() // 1_000_000
     filters = []
     if partitions:

@@ -47,7 +47,8 @@ def _table_lines(counts: RecordCounts, fields: Sequence[RecordField]) -> Iterato
         titles, *cells = ((*labels, records, share) for labels, records, share in rows())
         yield from (f"{line}\n" for line in table_lines(titles, cells, right=titles[-2:], essential=titles))
         return
-    widths, digits = [0] * len(fields), max(len("RECORDS"), len(f"{counts.total:,}"))
+    widths = [0] * len(fields)
+    digits = max(len("RECORDS"), len(f"{counts.total:,}"))
     for labels, _, _ in rows():
         widths = [
             min(max(width, len(label)), _MAX_PADDED_WIDTH)

@@ -15,7 +15,9 @@ Json = dict[str, Any]
 
 def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
     """Return the JSON summary of how much a tail read and whether the result is complete."""
-    counts, evidence, start = view.counts, view.evidence, view.spec.start
+    counts = view.counts
+    evidence = view.evidence
+    start = view.spec.start
     has_failed = view.stopped in (StopReason.DELETED, StopReason.FAILED)
     account = (view if has_failed else replace(view, stopped=stopped)).account
     document = {

@@ -112,7 +112,8 @@ class LiveNotes:
         }
         self._failing_since = {key: self._failing_since.get(key, now) for key in causes}
         if not causes:
-            has_resumed, self._outage_topics = bool(self._outage_topics & running), frozenset()
+            has_resumed = bool(self._outage_topics & running)
+            self._outage_topics = frozenset()
             return ["Reading has resumed."] if has_resumed else []
         if all(now - since < _GRACE_S for since in self._failing_since.values()):
             return []

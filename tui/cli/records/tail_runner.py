@@ -170,9 +170,11 @@ async def tail_topic(
     as_csv: bool = False,
 ) -> int:
     """Print records until the tail ends, is interrupted or standard output is closed, and return the exit code."""
-    brokers, is_search = _begin(target, spec, as_json=as_json), is_multi_topic(spec.topic)
+    brokers = _begin(target, spec, as_json=as_json)
+    is_search = is_multi_topic(spec.topic)
     engine: ActiveTail | None = None
-    output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
+    output = AsyncStdout()
+    columns = tail_text.MultiTopicColumns() if is_search else None
     progress = SearchProgress(is_wanted=not as_json, as_json=as_json)
     target = await settle_masks(brokers)
     decoder = _create_decoder(target, spec.topic, _output_formats(spec, fields, as_json=as_json))
@@ -223,7 +225,8 @@ async def query_topic(
     from ktui.adapters.records.queries.runner import QueryRunner
     from ktui.tui.cli.records.decoding import create_decoder
 
-    brokers, progress = _begin(target, spec, as_json=as_json), SearchProgress(is_wanted=not as_json)
+    brokers = _begin(target, spec, as_json=as_json)
+    progress = SearchProgress(is_wanted=not as_json)
     target = await settle_masks(brokers)
     decoder = create_decoder(target, _output_formats(spec, fields, as_json=as_json))
     columns = tail_text.MultiTopicColumns() if is_multi_topic(spec.topic) else None
@@ -308,7 +311,8 @@ def _finish(engine: ActiveTail, *, as_json: bool, printed: Collection[str]) -> i
     """Print the summary and return the exit code. Raises the tail's error if it failed before it found any partition to
     report on.
     """
-    error, stopped = engine.state.error, engine.view.stopped or StopReason.END
+    error = engine.state.error
+    stopped = engine.view.stopped or StopReason.END
     view = engine.state.view() if engine.view.spec.query.is_plain else engine.view
     if error is not None and not (
         view.counts.seen or view.topics or view.account.of_kind(GapKind.UNAVAILABLE)
@@ -417,7 +421,8 @@ class _RecordPrinter:
         if self.first is None and records:
             self.first = records[0]
         async for lines in format_records(records, self._format_lines, self._decoder):
-            text, self._header = self._header + lines.text, ""
+            text = self._header + lines.text
+            self._header = ""
             self.begun += lines.records
             # A JSON string can hold half of a surrogate pair.
             await self._output.write_bytes(text.encode("utf-8", "backslashreplace"))

@@ -61,7 +61,8 @@ def text_lines(
     """Format each record as `time  p4  182711  key  {headers}  value`, cut to `width` unless that is None."""
     limit = None if width is None else _MAX_DISPLAY_CHARS
     for batch in decode_batches(records, decoder):
-        raws, count = batch.records.raws, len(batch.records)
+        raws = batch.records.raws
+        count = len(batch.records)
         start = [
             map_distinct(_format_timestamp, raws.timestamps),
             between.cells_for(batch.records) if between else "",
@@ -114,7 +115,8 @@ def _describe_partitions_read(view: TailSnapshot) -> str:
     if view.topics:
         by_key = any(topic.only_partition is not None for topic in view.topics)
         return describe_search_scope(view) + f" (--partitioner {view.spec.partitioner})" * by_key
-    read, evidence = view.account.partitions_read, view.evidence
+    read = view.account.partitions_read
+    evidence = view.evidence
     text = f"{len(read):,} of {counted(len(view.places), 'partition')}"
     if view.only_partition is not None:
         is_inferred = view.spec.partitioner == AUTO_PARTITIONER

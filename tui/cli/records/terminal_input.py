@@ -108,7 +108,8 @@ class TerminalInput:
         return response.decode(errors="replace").strip()
 
     def _read_keys(self) -> None:
-        self._input_at, data = self._loop.time(), b""
+        self._input_at = self._loop.time()
+        data = b""
         with suppress(OSError):
             data = os.read(0, _READ_BYTES)
         if data:
@@ -159,7 +160,8 @@ class TerminalInput:
         mode = [*self._saved[: tty.CC], [*self._saved[tty.CC]]]
         mode[tty.IFLAG] &= ~(termios.ICRNL | termios.INLCR | termios.IGNCR | termios.IXON | termios.ISTRIP)
         mode[tty.LFLAG] &= ~(termios.ICANON | termios.ECHO | termios.ISIG | termios.IEXTEN)
-        mode[tty.CC][termios.VMIN], mode[tty.CC][termios.VTIME] = 1, 0
+        mode[tty.CC][termios.VMIN] = 1
+        mode[tty.CC][termios.VTIME] = 0
         with suppress(termios.error):  # The next read reports a lost terminal.
             termios.tcsetattr(0, termios.TCSANOW, mode)
 
@@ -195,7 +197,8 @@ def _write_control(sequence: str) -> None:
 
 def _write(text: str) -> None:
     """Write to the terminal, even if standard error is redirected."""
-    data, descriptor = text.encode(), 2 if os.isatty(2) else 0
+    data = text.encode()
+    descriptor = 2 if os.isatty(2) else 0
     with suppress(OSError):
         while data:
             data = data[os.write(descriptor, data) :]

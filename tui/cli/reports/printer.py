@@ -92,7 +92,8 @@ def _streamed_lines(columns: Sequence[Column[R]], rows: Iterable[R], widths: Seq
         f"{{:{'>' if column.is_right else '<'}{width}}}"
         for column, width in zip(padded, kept.values(), strict=False)
     )
-    template, is_coloured = GAP.join([*fields, "{}"]), supports_colour()
+    template = GAP.join([*fields, "{}"])
+    is_coloured = supports_colour()
     yield colourise(template.format(*(column.title for column in kept)), Tone.TITLE, is_coloured=is_coloured)
     texts = [column.text for column in padded]
     for row in rows:

@@ -157,7 +157,9 @@ class _CheckCommand(_SchemaChangeCommand):
         from ktui.adapters.changes.operations.register_schema import infer_schema_type
         from ktui.tui.cli.schemas.checking import check
 
-        registry, subject, file = values["registry"], values["subject"], values["file"]
+        registry = values["registry"]
+        subject = values["subject"]
+        file = values["file"]
         return await check(
             registry,
             subject,

@@ -120,7 +120,8 @@ async def _print_rows(
     table_width = sum(columns.values()) + len(GAP) * (len(columns) - 1)
     if (width := output_width()) is not None and table_width > width:
         del columns["TOPIC"]  # The subject repeats the topic's name.
-    titles, widths = list(columns), list(columns.values())
+    titles = list(columns)
+    widths = list(columns.values())
     output = AsyncStdout()
     await output.write((colourise(row_line(titles, widths), Tone.TITLE, is_coloured=supports_colour()),))
     async for name, subject in subjects:

@@ -45,7 +45,8 @@ async def diff_files(
         side = await open_named(stack, target)
         names = _select(files.topics, side, patterns, unchecked)
         differences = await find_drift(files.topics, side, names, unchecked)
-    options, not_checked = options_for_changes(target.config), unchecked.lines()
+    options = options_for_changes(target.config)
+    not_checked = unchecked.lines()
     corrections = [correct(one, files.topics.get(one.topic), options) for one in differences]
     if as_json:
         documents = [

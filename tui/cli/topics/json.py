@@ -39,7 +39,8 @@ def describe_document(snapshot: ClusterSnapshot, described: Iterable[tuple[Topic
 
     It has the same form as the list, but adds configs and lists the partitions instead of counting them.
     """
-    topics, faults = [], list(snapshot.faults)
+    topics = []
+    faults = list(snapshot.faults)
     stalls = Stalls.from_snapshot(snapshot)
     for topic, details in described:
         document = topic_document(snapshot, stalls, None, topic)

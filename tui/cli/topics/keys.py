@@ -87,7 +87,9 @@ async def show_keys(
 
 async def _sample(brokers: BrokerLookup, name: str, limits: SampleLimits) -> KeyStats:
     """Connect and take the sample, showing its progress on a terminal. Raises AdapterError."""
-    target, line, is_terminal = brokers.target, ProgressLine(), sys.stderr.isatty()
+    target = brokers.target
+    line = ProgressLine()
+    is_terminal = sys.stderr.isatty()
 
     def show_progress(scanned: int, planned: int) -> None:
         if is_terminal:

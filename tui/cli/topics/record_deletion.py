@@ -35,7 +35,8 @@ def changes_from_file(given: Mapping[str, Any]) -> list[DeleteRecords]:
         raise click.UsageError(
             "--offset-json-file cannot be used with --before-offset, --before or --partition."
         )
-    file, only = given["file"], given["topic"]
+    file = given["file"]
+    only = given["topic"]
     cutoffs = read_cutoffs(file)
     if only is not None and only not in cutoffs:
         raise ConfigError(f"{file} has no offsets for {safe(only)}.")

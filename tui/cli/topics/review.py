@@ -38,7 +38,8 @@ async def review_topics(
     target: ConnectionConfig, *, patterns: Sequence[str], idle_s: float, as_json: bool, as_csv: bool
 ) -> int:
     """Review the topics that match the patterns, or all topics, print the findings and return the exit code."""
-    line, is_terminal = ProgressLine(), sys.stderr.isatty()
+    line = ProgressLine()
+    is_terminal = sys.stderr.isatty()
 
     def show_progress(text: str) -> None:
         if is_terminal:
@@ -91,7 +92,8 @@ def review_document(review: TopicReview, target: ConnectionConfig) -> dict[str, 
 
 
 def _finding_document(finding: Finding, review: TopicReview, target: ConnectionConfig) -> dict[str, Any]:
-    explanation, evidence = explain(finding, review), finding.evidence
+    explanation = explain(finding, review)
+    evidence = finding.evidence
     command = format_ktui_command(explanation.command, target) if explanation.command else None
     skew = evidence if isinstance(evidence, Skew) else None
     return {
@@ -114,7 +116,8 @@ def _finding_document(finding: Finding, review: TopicReview, target: ConnectionC
 def _text_lines(review: TopicReview, target: ConnectionConfig) -> Iterator[str]:
     """Yield a paragraph for each finding, then each caveat once, and the totals."""
     width = (columns := output_width()) and min(columns, _MAX_WIDTH)
-    is_coloured, caveats = supports_colour(), dict[str, None]()
+    is_coloured = supports_colour()
+    caveats = dict[str, None]()
 
     def wrap(text: str, indent: str) -> Iterator[str]:
         return prose.wrap(indent + safe(text), width, len(indent))

@@ -33,7 +33,8 @@ _PARTITION_TITLES = (
 
 def list_columns(snapshot: ClusterSnapshot, rates: Mapping[str, MeasuredRate] | None) -> list[Column[Topic]]:
     """Return the columns of the topic list, including rates if they were measured."""
-    stalls, sizes = Stalls.from_snapshot(snapshot), snapshot.sizes.by_topic
+    stalls = Stalls.from_snapshot(snapshot)
+    sizes = snapshot.sizes.by_topic
     return [
         Column("TOPIC", "name", lambda topic: safe(topic.name)),
         Column(
@@ -82,7 +83,8 @@ def _rate_columns(rates: Mapping[str, MeasuredRate]) -> list[Column[Topic]]:
     def bytes_text(topic: Topic) -> str:
         if (measured := rates.get(topic.name)) is None:
             return UNKNOWN
-        amount, method = measured.bytes_per_s, measured.bytes_method
+        amount = measured.bytes_per_s
+        method = measured.bytes_method
         return plain(bytes_cell(None if amount is None or method is None else BytesRate(amount, method)))
 
     return [

@@ -95,7 +95,8 @@ async def _read(
     target: ConnectionConfig, names: Sequence[str], since_ms: int, step_ms: int
 ) -> tuple[PastTraffic | None, list[str]]:
     """Connect and run the query, showing its progress on a terminal, or return the patterns that match nothing."""
-    brokers, line = create_broker_lookup(target), ProgressLine()
+    brokers = create_broker_lookup(target)
+    line = ProgressLine()
 
     def show_progress(past: PastTraffic) -> None:
         line.show(f"Looking up offsets: {past.progress:.0%}. Press Ctrl+C to cancel.")
@@ -168,7 +169,8 @@ def _peak_step(series: TrafficSeries, step_ms: int) -> TrafficStep:
 
 def _chart_lines(series: TrafficSeries) -> Iterator[str]:
     glyphs = Glyphs.BLOCKS if detect_charset() is Charset.UNICODE else Glyphs.ASCII
-    start, end = series.steps[0].start_ms / 1000, series.steps[-1].end_ms / 1000
+    start = series.steps[0].start_ms / 1000
+    end = series.steps[-1].end_ms / 1000
     # There are no live samples to set the past apart from, so it is drawn solid.
     points: list[tuple[float, float | None]] = [(start, None)]
     for step in series.steps:

@@ -22,7 +22,9 @@ def handle_finalize(target: ConnectionConfig, given: dict[str, Any]) -> None:
     operation = FinalizeUpgradeOperation()
     change = operation.build_change(parse_field_values(operation, given))
     operation.check(change)
-    executes, confirmed, as_json = given["execute"], given["confirmed"], given["as_json"]
+    executes = given["execute"]
+    confirmed = given["confirmed"]
+    as_json = given["as_json"]
     run_command(lambda: _finalize(target, change, confirmed, executes=executes, as_json=as_json))
 
 

@@ -78,7 +78,8 @@ async def show_features(target: ConnectionConfig, *, as_json: bool) -> int:
 @contextmanager
 def _progress_line() -> Iterator[Callable[[str], None]]:
     """Yield a function that shows progress on standard error: in place on a terminal, and otherwise now and then."""
-    is_terminal, logged_at = sys.stderr.isatty(), time.monotonic()
+    is_terminal = sys.stderr.isatty()
+    logged_at = time.monotonic()
 
     def show(message: str) -> None:
         nonlocal logged_at

@@ -46,7 +46,8 @@ def report_lines(report: UpgradeReport) -> Iterator[str]:
 
 def _rule_lines(report: UpgradeReport, findings: Sequence[Finding]) -> Iterator[str]:
     """Yield the lines for one rule. A fix that all its findings share is shown once."""
-    first, listed = findings[0], findings[:MAX_LISTED]
+    first = findings[0]
+    listed = findings[:MAX_LISTED]
     number = step_number(report, first)
     has_one_fix = all(finding.fix == first.fix for finding in findings)
     yield f"{first.severity.upper()}  {first.id}{'' if number is None else f'  (before step {number})'}"

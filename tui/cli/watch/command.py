@@ -135,7 +135,8 @@ def watch(
         raise click.UsageError("recording requires a directory. Use --record DIR")
     names = (*_inherit_root_options(given), *names)
     start_log(given["log_file"], given["log_level"])
-    address, common = runner.parse_listen_address(listen), runner.create_receivers(urls, commands)
+    address = runner.parse_listen_address(listen)
+    common = runner.create_receivers(urls, commands)
     targets = select_watch_targets(names, given, connect)
     if test_alert:
         run_command(lambda: runner.send_test_alerts(targets, common, as_json=as_json))

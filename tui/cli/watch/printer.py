@@ -26,7 +26,8 @@ class BackgroundPrinter:
 
     def print(self, line: str) -> int:
         """Queue a line, and return how many lines were dropped just before it (0 if it is dropped too)."""
-        backlog, written = self._waiting.unfinished_tasks, threading.Event()
+        backlog = self._waiting.unfinished_tasks
+        written = threading.Event()
         if backlog >= self._limit:
             self._dropped += 1
             return 0
@@ -35,7 +36,8 @@ class BackgroundPrinter:
         self._waiting.put((line, written))
         if not backlog:
             written.wait(WAIT_S)
-        dropped, self._dropped = self._dropped, 0
+        dropped = self._dropped
+        self._dropped = 0
         return dropped
 
     def _write_all(self) -> None:

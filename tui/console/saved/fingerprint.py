@@ -36,7 +36,8 @@ class Fingerprint(NamedTuple):
 
     def may_belong_to(self, snapshot: ClusterSnapshot) -> bool:
         """Return False if the cluster shares no random ID with this earlier one, and something sets them apart."""
-        now, topic_ids = self.of(snapshot), set(self.topic_ids)
+        now = self.of(snapshot)
+        topic_ids = set(self.topic_ids)
         if not set(self.directory_ids).isdisjoint(now.directory_ids):
             return True
         if topic_ids:

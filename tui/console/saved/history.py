@@ -76,7 +76,8 @@ def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: Past)
     moved_at = max((group.last_at for group in history if EventKind.LEADER_MOVED in group.counts), default=0)
 
     def is_new(part: EntryBatch) -> bool:
-        at, entry = part.stamp.seen_at, part.entry(0)
+        at = part.stamp.seen_at
+        entry = part.entry(0)
         if entry.kind is EventKind.LEADER_EPOCH_CHANGED:
             return at > moved_at
         if entry.kind in _MISSED_BY_POLLING:
@@ -136,7 +137,8 @@ def _numbered(groups: Sequence[EventGroup]) -> tuple[EventGroup, ...]:
 
 def _newest_first(runs: Sequence[Run], until: float) -> Iterator[EventGroup]:
     """Yield each event once. Where runs overlap, the one that lasted longer knows more about how events ended."""
-    oldest, covered_from = until - MAX_AGE_S, until
+    oldest = until - MAX_AGE_S
+    covered_from = until
     missed: list[tuple[Run, float]] = []
     known: defaultdict[_Change, list[float]] = defaultdict(list)
     for run in sorted(runs, key=lambda run: run.saved_at, reverse=True):
@@ -186,7 +188,8 @@ def _last_seen_at(group: EventGroup) -> float:
 def _gap(missed: Sequence[tuple[Run, float]]) -> Gap:
     """Return one gap for the times, newest first, that followed runs with no events between them."""
     cause = "ktui was not running" if all(run.has_ended for run, _ in missed) else "no events were saved"
-    duration_s, at = sum(seconds for _, seconds in missed), missed[-1][0].saved_at
+    duration_s = sum(seconds for _, seconds in missed)
+    at = missed[-1][0].saved_at
     detail = f"{cause} for {age(max(duration_s, 1))}{' in total' if len(missed) > 1 else ''}"
     entry = TimelineEntry(EventKind.GAP, Stamp(SourceName.METADATA_LOG, at), detail=detail)
     return Gap(0, entry, (entry,), entry.counts, at, at, healed_at=at + duration_s)

@@ -52,7 +52,8 @@ class ConsoleMemory:
     def follow(self, state: ClusterState) -> None:
         """Note the newest events, and start loading the earlier runs once the cluster is identified."""
         snapshot = state.snapshot
-        cluster_id, since = snapshot.cluster_id, state.timeline.since
+        cluster_id = snapshot.cluster_id
+        since = state.timeline.since
         if self._root is None or cluster_id is None or since is None:
             return
         if cluster_id != self._cluster_id:
@@ -60,9 +61,13 @@ class ConsoleMemory:
                 return  # The fingerprints are compared with the topics and the quorum.
             if self._cluster_id is not None:  # The address now reaches another cluster.
                 self._save(has_ended=True)
-                since, self._sorts, self._commands = max(since, self._clock()), {}, {}
+                since = max(since, self._clock())
+                self._sorts = {}
+                self._commands = {}
             store = self._store = RunStore(self._root, cluster_id)
-            self._cluster_id, self._started_at, self.history = cluster_id, since, ()
+            self._cluster_id = cluster_id
+            self._started_at = since
+            self.history = ()
             self._loading = self._worker.submit(_load, store, since, snapshot)
         self._has_changes |= state.timeline is not self._live
         self._live = state.timeline
@@ -78,7 +83,8 @@ class ConsoleMemory:
         if self._loading is not None:
             if not self._loading.done():
                 return False
-            loading, self._loading = self._loading, None
+            loading = self._loading
+            self._loading = None
             self._restore(*loading.result())
             return True
         interval_s = SAVE_INTERVAL_S if self._has_changes else IDLE_SAVE_INTERVAL_S
@@ -98,7 +104,8 @@ class ConsoleMemory:
         self, runs: Sequence[Run], history: tuple[EventGroup, ...], periods: tuple[Period, ...]
     ) -> None:
         """Adopt the latest choices of the earlier runs, except where the user has already made another."""
-        self.history, self._joined = history, (EMPTY_TIMELINE, EMPTY_TIMELINE)
+        self.history = history
+        self._joined = (EMPTY_TIMELINE, EMPTY_TIMELINE)
         self.periods = periods
         choices = (item for run in runs for item in run.sorts.items())
         sorts = dict(sorted(choices, key=lambda item: item[1].chosen_at))
@@ -112,7 +119,8 @@ class ConsoleMemory:
     def _save(self, *, has_ended: bool) -> None:
         if self._store is None:
             return
-        self._saved_at, self._has_changes = self._clock(), False
+        self._saved_at = self._clock()
+        self._has_changes = False
         commands = {text: self._commands[text] for text in self.commands}
         run = Run(
             self._started_at,
@@ -139,11 +147,13 @@ class ConsoleMemory:
         return sorted(self._commands, key=self._commands.__getitem__)[-MAX_COMMANDS:]
 
     def note_command(self, text: str) -> None:
-        self._commands[text], self._has_changes = self._clock(), True
+        self._commands[text] = self._clock()
+        self._has_changes = True
 
     def note_sort(self, table: str, sort: Sort | None) -> None:
         self._sorts_to_restore.pop(table, None)
-        self._sorts[table], self._has_changes = SortChoice(self._clock(), sort), True
+        self._sorts[table] = SortChoice(self._clock(), sort)
+        self._has_changes = True
 
     def sort_to_restore(self, table: str) -> Sort | None:
         """Return the order that a table had in an earlier run, until the table is sorted in this one."""

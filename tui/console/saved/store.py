@@ -40,7 +40,8 @@ class RunStore:
         # Imported here, so that the UI thread never waits for msgspec.
         from ktui.tui.console.saved.run_file import SavedRun, decode_run
 
-        runs, room = [], MAX_BYTES
+        runs = []
+        room = MAX_BYTES
         for number, (path, size) in enumerate(_newest_first(self._directory)):
             try:
                 if number >= MAX_RUNS or size > room:

@@ -41,12 +41,14 @@ class AccessView(TableView, Generic[T]):
 
     async def _fetch_entries(self, cluster: LiveCluster) -> tuple[T, ...]:
         """Fetch the entries. A ZooKeeper-mode broker is asked for users and quotas only after the user has acted."""
-        state, purpose = self.state, Purpose.AUTOMATIC
+        state = self.state
+        purpose = Purpose.AUTOMATIC
         if self._served_change != state.changes_done:
             purpose = Purpose.REQUESTED
         elif self._served_refresh != state.refreshes:
             purpose = Purpose.REFRESHED
-        self._served_refresh, self._served_change = state.refreshes, state.changes_done
+        self._served_refresh = state.refreshes
+        self._served_change = state.changes_done
         with sending_as(purpose):
             return await self.fetch(cluster)
 

@@ -37,7 +37,8 @@ class BalanceBanner(LinesPanel):
 
     def update_status(self) -> None:
         """Show the current status, and check for an unfinished balance in the background if that is due."""
-        state, now = self._state, self._state.monotonic()
+        state = self._state
+        now = self._state.monotonic()
         checked = self._checked
         is_due = checked is None or now - checked[0] >= _CHECK_INTERVAL_S or checked[1] != state.refreshes
         if is_due and state.player is None and (cluster_id := state.newest.cluster_id) is not None:

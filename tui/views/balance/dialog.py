@@ -103,7 +103,8 @@ class BalanceDialog(BatchedRunDialog):
 
     def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
         """Format the plan, followed by its moves. A plan with nothing to do has no instructions."""
-        self._plan_shown, lines = plan, super().format_plan(plan)
+        lines = super().format_plan(plan)
+        self._plan_shown = plan
         assert isinstance(plan.change, BalanceDisks | ResumeBalance)
         if self._has_nothing_to_do:
             return lines[:-1]

@@ -66,10 +66,12 @@ class BrokerDetails:
         if broker is None:
             return ()
         share = snapshot.shares.get(self.broker, BrokerShare())
-        partitions, total = (yield from self._unhealthy.select(snapshot.topics, MAX_UNHEALTHY_PARTITIONS)), 0
+        partitions = yield from self._unhealthy.select(snapshot.topics, MAX_UNHEALTHY_PARTITIONS)
+        total = 0
         is_unhealthy = bool(partitions.count)
         if not is_unhealthy:
-            partitions, total = (yield from self._led.select(snapshot.topics, height)), share.leaders
+            partitions = yield from self._led.select(snapshot.topics, height)
+            total = share.leaders
         caption = TextRun(_heading_caption(broker, share, is_unhealthy=is_unhealthy), Tone.MUTED)
         title = (*_heading_runs(broker, state), *(() if may_lead_unseen(snapshot, broker.id) else (caption,)))
         impact = (
@@ -97,10 +99,8 @@ class BrokerDetails:
         """Build a table of the topics that use the most disk space on the broker, or no lines if sizes are unknown."""
         if replica_sizes is not self._cached_sizes:
             sums = ((name, sum(replicas.values())) for name, replicas in replica_sizes.items())
-            self._largest, self._cached_sizes = (
-                (yield from largest_topics(sums, MAX_LARGEST_TOPICS)),
-                replica_sizes,
-            )
+            self._largest = yield from largest_topics(sums, MAX_LARGEST_TOPICS)
+            self._cached_sizes = replica_sizes
         shown = [
             (safe(name), size_bytes, len(replica_sizes[name]))
             for name, size_bytes in self._largest[: max(0, height - 1)]

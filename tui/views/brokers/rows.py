@@ -292,7 +292,8 @@ def describe_broker_outage(
     broker: Broker, times: TimeFormatter, now: float, *, faults: Sequence[ReadFailure] = ()
 ) -> str:
     """Describe a broker that is not up, such as `down since 18:39:44`."""
-    state, since = BROKER_STATE_LABELS[broker.state], broker.outage_since or broker.since
+    state = BROKER_STATE_LABELS[broker.state]
+    since = broker.outage_since or broker.since
     is_hung = broker.state is BrokerState.MISSING and broker.id in hung_brokers(faults)
     if since is None:
         return f"is {state}{' and may be hung' if is_hung else ''}"
@@ -367,7 +368,8 @@ def _rate_cells(broker: int, renderer: RateRenderer) -> dict[str, Cell]:
     }
     if not renderer.rates.exact:
         return cells
-    out, idle = renderer.rates.bytes_out_per_s(broker), renderer.rates.handler_idle(broker)
+    out = renderer.rates.bytes_out_per_s(broker)
+    idle = renderer.rates.handler_idle(broker)
     return {
         **cells,
         "bytes-out": TextRun(rate(out), Tone.MUTED, value=None if out is None else round(out)),

@@ -44,7 +44,8 @@ def _config_row(value: ConfigValue, effective: ConfigValue) -> Row:
     tone = Tone.NORMAL if is_set else Tone.MUTED
     source = SOURCE_LABELS.get(str(value.source), str(value.source))
     if effective.name != value.name:
-        tone, unit = Tone.MUTED, effective.name.rpartition(".")[2]
+        tone = Tone.MUTED
+        unit = effective.name.rpartition(".")[2]
         source = f"uses .{unit}" if value.value is None else f"overridden by .{unit}"
     cells = (
         TextRun(safe(value.name), tone),

@@ -69,7 +69,9 @@ class BrokerSettingsView(PageTabView, TableView):
     def show_location(self, place: Location) -> None:
         """Show the configs of the location's broker and reload them."""
         if isinstance(place.subject, int) and place.subject != self._broker:
-            self._broker, self._reader.error, self.marks = place.subject, None, frozenset()
+            self._broker = place.subject
+            self._reader.error = None
+            self.marks = frozenset()
         self._reader.invalidate()
         super().show_location(place)
 

@@ -255,13 +255,15 @@ class BrokersView(DetailedTableView):
             return ()
         if self._details is None or self._details.broker != key:
             self._details = BrokerDetails(key)
-        height, width = self.detail_height, self.size.width
+        height = self.detail_height
+        width = self.size.width
         return (yield from self._details.lines(self.state, width, height))
 
     def build(self) -> Steps[RowModel]:
         """Build a row for each broker in the current sort order."""
         yield from ()
-        state, snapshot = self.state, self.state.snapshot
+        state = self.state
+        snapshot = self.state.snapshot
         renderer = state.rate_renderer(self.spark_width, lambda: [broker.id for broker in snapshot.brokers])
         order = self._stable_order(renderer)
         rows = brokers.rows(
@@ -284,7 +286,8 @@ class BrokersView(DetailedTableView):
 
     def _stable_order(self, renderer: RateRenderer) -> Sequence[int]:
         """Return the broker IDs in sort order. An order by rate is reused for a while, so that rows do not jump."""
-        now, order = self.state.monotonic(), self._order
+        now = self.state.monotonic()
+        order = self._order
         can_reuse = (
             self.sort[0] == RATE
             and self.sort == self._ordered_by
@@ -293,7 +296,8 @@ class BrokersView(DetailedTableView):
         )
         if not can_reuse:
             self._order = order = brokers.sorted_ids(self.state.snapshot, self.sort, renderer)
-            self._ordered_by, self._ordered_at = self.sort, now
+            self._ordered_by = self.sort
+            self._ordered_at = now
         return order
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
@@ -303,7 +307,8 @@ class BrokersView(DetailedTableView):
             with_span(brokers.columns(spark_width, has_counters=bool(rates.exact)), rates, spark_width)
         )
         if measured := self.cluster_state.latency.brokers:
-            snapshot, response = self.state.snapshot, response_column(_response_spark_width(spark_width))
+            snapshot = self.state.snapshot
+            response = response_column(_response_spark_width(spark_width))
             if all(
                 broker_health(snapshot, broker, self.state.problems.problems).is_up
                 for broker in snapshot.brokers
@@ -395,7 +400,8 @@ class BrokersView(DetailedTableView):
         return subject_of(Kind.BROKER, key)
 
     def _current_subject(self) -> Subject:
-        topic, broker = self._map.grid.cursor_key, super()._current_subject()
+        topic = self._map.grid.cursor_key
+        broker = super()._current_subject()
         if self._map.is_active and isinstance(topic, str):
             return Subject(Ref(Kind.TOPIC, topic), broker.chain)
         return broker

@@ -84,7 +84,8 @@ def format_finding_position(finding: Finding) -> str:
 
 def explain_finding(finding: Finding, now: float) -> str:
     """Return sentences that describe a finding's evidence and how to resolve it."""
-    evidence, last_commit = _explain_evidence(finding, now), _describe_last_commit(finding, now)
+    evidence = _explain_evidence(finding, now)
+    last_commit = _describe_last_commit(finding, now)
     if isinstance(finding.evidence, OpenTransactionEvidence):  # Nothing may follow its command.
         return f"{last_commit} {evidence}".lstrip()
     return evidence + last_commit
@@ -447,10 +448,8 @@ def _lag_message(facts: GroupFacts) -> str | None:
     if lag and is_inconclusive(facts):
         return f"The group was not observed for long enough to tell why {backlog}."
     if paused := next((part for part in facts.parts if has_paused(part, facts.now)), None):
-        where, for_s = (
-            f"{safe(paused.topic)}-{paused.index}",
-            facts.now - (paused.stalled_since(facts.now) or 0.0),
-        )
+        where = f"{safe(paused.topic)}-{paused.index}"
+        for_s = facts.now - (paused.stalled_since(facts.now) or 0.0)
         # If the producer's clock is slightly ahead, off-by-one commits seem to precede their records.
         either = (
             " The consumers are either stuck on the last record of each partition, or commit the offset of the last"

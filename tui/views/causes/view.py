@@ -114,7 +114,9 @@ class CausesView(PageTabView, DetailedTableView):
     def show_location(self, place: Location) -> None:
         """Show the diagnosis for the location's group, discarding a result that is out of date."""
         if str(place.subject) != self._group:
-            self._group, self._inspection, self._reader.error = str(place.subject), None, None
+            self._group = str(place.subject)
+            self._inspection = None
+            self._reader.error = None
             self._unknown_since = self.state.now()
             self._reader.invalidate()
         if self.state.monotonic() - self._received_at > MAX_DIAGNOSIS_AGE_S:
@@ -179,10 +181,12 @@ class CausesView(PageTabView, DetailedTableView):
         """Diagnose the group from what the demo has recorded, which takes no time for its few partitions."""
         from ktui.tui.console.demo_records import DemoRecords
 
-        state, samples = self.state, self.state.records
+        state = self.state
+        samples = self.state.records
         assert isinstance(samples, DemoRecords)
         if (group := state.groups.details.get(self._group)) is None:
-            self._reader.value, self._reader.error = None, AdapterError("the recording has no such group")
+            self._reader.error = AdapterError("the recording has no such group")
+            self._reader.value = None
         else:
             self._reader.value = self._diagnose(samples.lag_facts(group, state.snapshot, state.now()), group)
 
@@ -228,10 +232,12 @@ class CausesView(PageTabView, DetailedTableView):
     def details(self) -> Steps[Sequence[Line]]:
         """Build the evidence and advice lines for the selected finding."""
         yield from ()
-        selected, diagnosis = self._selected_finding, self._diagnosis
+        selected = self._selected_finding
+        diagnosis = self._diagnosis
         if selected is None or diagnosis is None:
             return ()
-        facts, width = diagnosis.facts, self.size.width
+        facts = diagnosis.facts
+        width = self.size.width
         lines = list(rows.finding_detail_lines(selected, facts.now, width))
         for caveat in caveats_of(facts, has_findings=True):
             wrapped = wrap_line((TextRun(caveat, Tone.MUTED),), width - len(_INDENT.text))
@@ -250,7 +256,8 @@ class CausesView(PageTabView, DetailedTableView):
 
     def remarks(self) -> Sequence[Line]:
         """Return a note about how to skip the record at which the group was stopped, or about the observation time."""
-        diagnosis, stopped = self._diagnosis, self._stuck_before_stop
+        diagnosis = self._diagnosis
+        stopped = self._stuck_before_stop
         if stopped is not None:
             at = "" if stopped.offset is None else f" @ {stopped.offset:,}"
             where = f"stopped at {safe(str(stopped.topic))}-{stopped.partition}{at}"
@@ -269,7 +276,8 @@ class CausesView(PageTabView, DetailedTableView):
         return (*super().faults(), *self._reader.faults("causes", f"group {self._group}"), *missing)
 
     def empty_text(self, model: RowModel) -> str:
-        diagnosis, error = self._diagnosis, self._reader.error
+        diagnosis = self._diagnosis
+        error = self._reader.error
         if diagnosis is None and error is not None:
             return f"Cannot inspect the group: {safe(str(error)).rstrip('.')}."
         if diagnosis is not None and not diagnosis.is_unsettled:

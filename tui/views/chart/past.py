@@ -42,12 +42,11 @@ class ChartPast:
         self.cancel()
         if not topics or state.player is not None or state.is_paused:
             return
-        self._wanted, self.traffic = wanted, PastTraffic(progress=0.0)
-        keys, now_ms, loop = (
-            named_series_keys(query, state.rates),
-            state.clock_ms(),
-            asyncio.get_running_loop(),
-        )
+        self.traffic = PastTraffic(progress=0.0)
+        self._wanted = wanted
+        keys = named_series_keys(query, state.rates)
+        now_ms = state.clock_ms()
+        loop = asyncio.get_running_loop()
 
         def show(traffic: PastTraffic) -> None:
             if self._wanted is wanted:
@@ -73,7 +72,8 @@ class ChartPast:
             await asyncio.wrap_future(request)
         except AdapterError as error:
             if request is self._request:
-                self.traffic, self.error = None, error
+                self.traffic = None
+                self.error = error
                 self._changed()
 
 

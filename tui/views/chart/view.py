@@ -95,7 +95,9 @@ class ChartView(View):
 
     def show_location(self, place: Location) -> None:
         if place.subject != self._subject:
-            self._subject, self._cursor, self._breakdown = place.subject, None, ()
+            self._subject = place.subject
+            self._cursor = None
+            self._breakdown = ()
         self._span = min(max(self._span, self._span_of_marks()), len(self._spans) - 1)
         super().show_location(place)
 
@@ -103,7 +105,8 @@ class ChartView(View):
         """Return the shortest range that shows the topics' marked changes, unless the user is inspecting another."""
         if self._cursor is not None or self._breakdown:
             return 0
-        rates, keys = self.state.rates, chart.parse_chart_subject(self._subject)
+        rates = self.state.rates
+        keys = chart.parse_chart_subject(self._subject)
         ages_s = [rates.at - change.at for name, change in (rates.changes or {}).items() if name in keys]
         return sum(span.seconds < max(ages_s, default=0) + _BEFORE_CHANGE_S for span in self._spans)
 
@@ -129,7 +132,8 @@ class ChartView(View):
         query = self._current_query()
         if self.is_shown:
             self._past.follow(query)
-        query, start = replace(query, past=self._past.traffic), self._selected_step
+        query = replace(query, past=self._past.traffic)
+        start = self._selected_step
         is_new_query = (query, start) != self._last_query
         self._last_query = query, start
         data = self._build_chart_data(query)
@@ -140,7 +144,9 @@ class ChartView(View):
 
     def _show_footer(self, data: ChartData) -> None:
         """Show the values at the cursor or else the legend, followed by the state of the past."""
-        state, start, lines = self.state, self._selected_step, []
+        state = self.state
+        start = self._selected_step
+        lines = []
         if start is not None:
             lines.append(cursor_line(data, start, self._steps.step, state.times))
         elif state.player is None:
@@ -156,7 +162,8 @@ class ChartView(View):
     @property
     def _steps(self) -> range:
         """Return the start times of the steps that the cursor can select."""
-        span, now = self._spans[self._span], int(self.state.now())
+        span = self._spans[self._span]
+        now = int(self.state.now())
         return range((now - span.seconds) // span.step_s * span.step_s, now, span.step_s)
 
     @property
@@ -173,22 +180,26 @@ class ChartView(View):
 
     def action_move_cursor(self, by: int) -> None:
         """Move the cursor, which appears at the newest step."""
-        steps, start = self._steps, self._selected_step
+        steps = self._steps
+        start = self._selected_step
         self._cursor = steps[-1] if start is None else min(steps[-1], start + by * steps.step)
         self.update_view()
 
     def action_find_peak(self) -> None:
         """Move the cursor to the highest step of the first series."""
         if (data := self._chart.data) is not None and data.series:
-            series, steps = data.series[0], self._steps
+            series = data.series[0]
+            steps = self._steps
             self._cursor = max(steps, key=lambda start: step_mean(series, start, steps.step) or 0.0)
             self.update_view()
 
     def action_open_records(self) -> None:
         """Open the records of the chart's topics from the cursor's time, or the newest ones without a cursor."""
-        keys, start = chart.parse_chart_subject(self._subject), self._selected_step
+        keys = chart.parse_chart_subject(self._subject)
+        start = self._selected_step
         only = f"partition={keys[0][1]}" if len(keys) == 1 and isinstance(keys[0], tuple) else None
-        topics, since = ",".join(self.visible_topics()), "" if start is None else iso_utc(1000 * start)
+        topics = ",".join(self.visible_topics())
+        since = "" if start is None else iso_utc(1000 * start)
         self.post_message(Navigate(Location(ScreenName.TAIL, topics, only, since)))
 
     def _current_query(self) -> ChartQuery:

@@ -167,7 +167,8 @@ class ConnectorView(TabbedView):
 
     def _show_rows(self) -> None:
         """Fill the active tab's table and redraw the tab line."""
-        connector, table = self._connector, self.table
+        connector = self._connector
+        table = self.table
         table.empty_text = self._empty_text(connector)
         if self.tab == ConnectorTab.OFFSETS:
             table.set_columns(
@@ -180,7 +181,8 @@ class ConnectorView(TabbedView):
 
     def _active_tab_rows(self, connector: Connector) -> list[Row]:
         """Return the filtered rows of the active tab."""
-        state, matches = self.state, self._matches_name
+        state = self.state
+        matches = self._matches_name
         response = None if self.tab not in self._readers else self._readers[self.tab].value
         match self.tab:
             case ConnectorTab.TASKS:
@@ -231,7 +233,8 @@ class ConnectorView(TabbedView):
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus any failure to refresh the connector list or the active tab."""
-        snapshot, reader = self.state.connectors, self._readers.get(self.tab)
+        snapshot = self.state.connectors
+        reader = self._readers.get(self.tab)
         is_stale = snapshot.reason is not None and snapshot.connectors is not None
         stale = (
             (ReadFailure("connectors", "Kafka Connect", snapshot.reason or "", snapshot.since),)

@@ -154,7 +154,8 @@ def _syntax_errors(values: ConnectorFormValues) -> ConnectorFormValues:
 def _rejection_outcome(settings: Iterable[SettingValidation], values: ConnectorFormValues) -> FormOutcome:
     """Attach the Connect worker's validation errors to their fields, and add a field for each missing config."""
     extra_configs = _parse_extra_configs(values)
-    errors, fields = {}, []
+    errors = {}
+    fields = []
     for setting in settings:
         error = safe(setting.complaint or "")
         if setting.name in extra_configs:

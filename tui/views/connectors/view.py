@@ -112,7 +112,8 @@ class ConnectorListView(DetailedTableView):
     def build(self) -> Steps[RowModel]:
         """Build the row model of the filtered and sorted connectors."""
         yield from ()
-        state, (column, is_reversed) = self.state, self.sort
+        state = self.state
+        column, is_reversed = self.sort
         matching = filter(self._matches_filters, state.connectors.connectors or ())
         shown = rows.sort_connectors(matching, state.groups, column, is_reversed=is_reversed)
         return rows.ConnectorRows(shown, state.groups, state.times, state.now())
@@ -138,10 +139,12 @@ class ConnectorListView(DetailedTableView):
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected connector."""
         yield from ()
-        connector, width = self._selected_connector(), self.size.width - _SCROLLBAR_WIDTH
+        connector = self._selected_connector()
+        width = self.size.width - _SCROLLBAR_WIDTH
         if connector is None:
             return ()
-        state, now = self.state, self.state.now()
+        state = self.state
+        now = self.state.now()
         title = heading((TextRun(safe(connector.name), Tone.TITLE),), width)
         lines = detail_lines(connector, lambda at: state.times.short(at, now))
         wrapped = (piece for line in lines for piece in wrap_line(line, width))

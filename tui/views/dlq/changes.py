@@ -59,10 +59,8 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
     if selected is None:
         app.refuse(f"No dead letter is selected. Press {app.state.key('dlq')} to list dead letters.")
         return
-    operation, now = (
-        OPERATIONS_BY_NAME["send-back"],
-        FieldTimeContext(app.state.clock_ms, app.state.times.shown_zone),
-    )
+    operation = OPERATIONS_BY_NAME["send-back"]
+    now = FieldTimeContext(app.state.clock_ms, app.state.times.shown_zone)
     fixed_values = (
         dict(selected.values) if selected.only is None else {**selected.values, "first": None, "rate": 1}
     )
@@ -71,7 +69,8 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
     )
     to = selected.to
     if len(marked := chosen.resources_as(SelectedDeadLetters)) > 1:
-        fixed_values["causes"], description = tuple(one.cause for one in marked), f"{len(marked)} causes"
+        fixed_values["causes"] = tuple(one.cause for one in marked)
+        description = f"{len(marked)} causes"
         # A suggested target would also redirect the causes whose headers name their source.
         to = to if all(one.to == to for one in marked) else ""
     title = f"Send back {description} from {safe(selected.topic)}"

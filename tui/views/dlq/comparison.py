@@ -99,7 +99,8 @@ def pair_lines(
     )
     failure = list(_failure_lines(shown, width, is_tall=height >= _MIN_FULL_LAYOUT_HEIGHT))
     half = (width - _GAP) // 2
-    record_height, origin = height - len(failure) - 1, dead_letter.cause.topic
+    record_height = height - len(failure) - 1
+    origin = dead_letter.cause.topic
     left = [
         heading(
             (TextRun("Dead letter", Tone.TITLE), _muted(f"  {dead_letter.id[0]}:{dead_letter.id[1]}")), half

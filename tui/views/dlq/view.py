@@ -105,8 +105,11 @@ class DeadLettersView(DetailedTableView):
             self._cause_reader.value = self._cause_reader.error = None
             self._cause_reader.invalidate()
         if is_new or place.aspect != self._cause_id:
-            self._previous_cause_id, self._cause_id = None if is_new else self._cause_id, place.aspect
-            self.name_filter, self.marks, self.arranger.sort = NameFilter(), frozenset(), None
+            self._previous_cause_id = None if is_new else self._cause_id
+            self._cause_id = place.aspect
+            self.name_filter = NameFilter()
+            self.marks = frozenset()
+            self.arranger.sort = None
             # A send-back takes whole causes, or one dead letter.
             self.table.can_mark = self._cause_id is None
             self.table.show(EMPTY_MODEL)
@@ -129,7 +132,8 @@ class DeadLettersView(DetailedTableView):
 
         The counts are None if the topic is not a dead-letter topic.
         """
-        counter, executor = self._counter, cluster.operator
+        counter = self._counter
+        executor = cluster.operator
         topic = counter.topic
         is_dead_letter_topic = (
             self._is_confirmed
@@ -173,7 +177,8 @@ class DeadLettersView(DetailedTableView):
 
     def _selected_dead_letter(self) -> DeadLetterSummary | None:
         """Return the dead letter under the cursor or, in the list of causes, the selected cause's newest one."""
-        cause, key = self._selected_cause(), self.table.cursor_key
+        cause = self._selected_cause()
+        key = self.table.cursor_key
         dead_letters = () if cause is None else cause.newest
         return next(
             (dead_letter for dead_letter in dead_letters if self._cause_id is None or dead_letter.id == key),
@@ -187,8 +192,11 @@ class DeadLettersView(DetailedTableView):
 
     def build(self) -> Steps[RowModel]:
         """Build the filtered rows for the causes, or for the open cause's dead letters, incrementally."""
-        causes, cause = self._loaded_causes, self._selected_cause()
-        times, now, matches = self.state.times, self.state.now(), self._matches_name
+        causes = self._loaded_causes
+        cause = self._selected_cause()
+        times = self.state.times
+        now = self.state.now()
+        matches = self._matches_name
         table_rows: list[Row] = []
         if causes is not None and self._cause_id is None:
             for entry in causes.causes:
@@ -230,7 +238,8 @@ class DeadLettersView(DetailedTableView):
         if dead_letter is None:
             return ()
         if self._requested_record != (self._topic, dead_letter.id):
-            self._requested_record, self._pair_reader.error = (self._topic, dead_letter.id), None
+            self._requested_record = (self._topic, dead_letter.id)
+            self._pair_reader.error = None
             self._pair_reader.invalidate()
         self._pair_reader.refresh_if_due()
         loaded_key, pair = self._pair_reader.value or (None, None)
@@ -248,7 +257,8 @@ class DeadLettersView(DetailedTableView):
         return pair_lines(pair, self._create_decoder(), self.state.times, self.size.width, self.detail_height)
 
     def title(self) -> Line:
-        causes, cause = self._loaded_causes, self._selected_cause()
+        causes = self._loaded_causes
+        cause = self._selected_cause()
         name = TextRun(safe(self._topic), Tone.TITLE)
         if causes is None:
             return name, TextRun("  dead letters", Tone.MUTED)
@@ -323,7 +333,8 @@ class DeadLettersView(DetailedTableView):
 
     def current_selection(self) -> Selection:
         """Return the selected cause or dead letter as the selection."""
-        cause, dead_letter = self._selected_cause(), self._selected_dead_letter()
+        cause = self._selected_cause()
+        dead_letter = self._selected_dead_letter()
         if cause is None or dead_letter is None:
             return Selection()
         return Selection(

@@ -40,7 +40,8 @@ def _traffic_lines(state: ConsoleState, changes: Mapping[str, TrafficChange], co
     """Yield a line for each of the first `count` changes, and a line that counts the rest."""
     names = tuple(changes)[:count]
     for name in sorted(names, key=lambda name: -changes[name].at):
-        change, label = changes[name], short_name(name, names, _NAME_WIDTH)
+        change = changes[name]
+        label = short_name(name, names, _NAME_WIDTH)
         text = f"{state.times.short(change.at, state.now())} {label} {describe_change(change)}"
         if change.before and change.kind != "pause":
             text += f", was {rate(change.before)} msg/s"

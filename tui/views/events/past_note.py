@@ -14,7 +14,8 @@ def past_lines(state: ConsoleState, *, is_recorded: bool, is_brief: bool) -> lis
 
 
 def _coverage_lines(state: ConsoleState, *, points_to_older: bool) -> list[Line]:
-    past, now = state.past_events.past, state.now()
+    past = state.past_events.past
+    now = state.now()
     if not state.past_events.is_enabled:
         return []
     if past is None:

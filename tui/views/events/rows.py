@@ -50,7 +50,8 @@ COLUMNS: Final = (
     ColumnSpec("then", "", 16, rank=1, leaves=sys.maxsize, label="detail"),
     ColumnSpec("outcome", "", 12, Align.RIGHT),
 )
-CLOSED, OPEN = "▸", "▾"
+CLOSED = "▸"
+OPEN = "▾"
 
 
 def is_expandable(group: EventGroup) -> bool:
@@ -118,7 +119,8 @@ class EventRows(NamedRows):
         opened = bisect_right(self._starts, index) - 1
         if opened < 0:
             return groups[len(groups) - 1 - index], None
-        start, position = self._starts[opened], self._positions[opened]
+        start = self._starts[opened]
+        position = self._positions[opened]
         group = groups[position]
         offset = index - start - 1
         if offset < 0:
@@ -171,7 +173,8 @@ class EventRows(NamedRows):
                 group.id, (time, *_text_cells(first, rest, tone, tone), self._outcome_cell(group, tone))
             )
         symbol = OPEN if group.id in self.chosen.opened else CLOSED
-        headline, rest = event_group_title(group), describe_consequences(group)
+        headline = event_group_title(group)
+        rest = describe_consequences(group)
         if not rest and group.head is not None and not entry_subject(group.head):
             headline, rest = split_event_text(group.head)
         cells = (time, *_text_cells(headline, rest, tone, Tone.NORMAL), self._outcome_cell(group, tone))
@@ -201,7 +204,8 @@ def _text_cells(subject: str, detail: str, tone: Tone, detail_tone: Tone) -> tup
 
 def split_event_text(entry: TimelineEntry) -> tuple[str, str]:
     """Split an event's text into its subject and its description. Without a subject, split after the first word."""
-    name, description = entry_subject(entry), describe_entry(entry)
+    name = entry_subject(entry)
+    description = describe_entry(entry)
     if name:
         return name, description
     first, _, rest = description.partition(" ")
@@ -220,7 +224,8 @@ class EventGroupFilter:
 
     def use_state(self, state: ClusterState) -> None:
         """Look up brokers and groups in a newer cluster state."""
-        before, self._matcher = self._matcher, EffectMatcher(self._matcher.query, state)
+        before = self._matcher
+        self._matcher = EffectMatcher(self._matcher.query, state)
         if self._matcher.cache_key != before.cache_key:
             self._cached_matches = {}
 
@@ -232,7 +237,8 @@ class EventGroupFilter:
         If `times` is given, a filter such as `01:01` also matches a group's start time.
         """
         if times != self._times:
-            self._times, self._cached_matches = times, {}
+            self._times = times
+            self._cached_matches = {}
         groups: Sequence[EventGroup] = with_milestones(view)
         if not self._filter.is_empty or self._broker is not None:
             cached = self._cached_matches

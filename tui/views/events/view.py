@@ -109,7 +109,8 @@ class EventsView(DetailedTableView):
     def _show_hints(self) -> None:
         """Point to what the list lacks. It always says what is known about the time before the console opened."""
         state = self.state
-        free, listed = self.size.height - _RESERVED_ROWS, self.table.model.count
+        free = self.size.height - _RESERVED_ROWS
+        listed = self.table.model.count
         rows = (free - listed) // 2 if listed else free  # The other half is for the details.
         lines: list[Line] = []
         if state.player is None:
@@ -122,10 +123,12 @@ class EventsView(DetailedTableView):
 
     def _hint_height(self) -> int:
         """Return the number of lines that the hints can take without displacing the selected group's events."""
-        height, listed = self.size.height, self.table.model.count
+        height = self.size.height
+        listed = self.table.model.count
         if not listed:
             return height
-        rows, share = HEADER_HEIGHT + listed, self.TABLE_SHARE * height
+        rows = HEADER_HEIGHT + listed
+        share = self.TABLE_SHARE * height
         table = rows + SPACER_HEIGHT if rows <= share else int(share)
         return height - table - _MIN_DETAIL_HEIGHT - _TITLE_AND_MARGIN
 
@@ -144,7 +147,8 @@ class EventsView(DetailedTableView):
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the list of events in the selected group, or the untruncated text of a single event."""
-        model, index = self.table.model, self.table.cursor_index
+        model = self.table.model
+        index = self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return ()
         group, entry_index = model.event_at(index)
@@ -159,7 +163,8 @@ class EventsView(DetailedTableView):
     @property
     def _keeps_details(self) -> bool:
         """Give a long list the whole height while the cursor is in an expanded group, whose events are rows."""
-        model, index = self.table.model, self.table.cursor_index
+        model = self.table.model
+        index = self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return self.KEEPS_DETAILS
         return self.KEEPS_DETAILS and model.event_at(index)[0].id not in self._expanded
@@ -188,7 +193,9 @@ class EventsView(DetailedTableView):
         if starts := [
             (broker.registered_at, broker.id) for broker in brokers if broker.registered_at is not None
         ]:
-            (at, last), short, now = max(starts), self.state.times.short, self.state.now()
+            at, last = max(starts)
+            short = self.state.times.short
+            now = self.state.now()
             if at < since:
                 return (
                     f"No events since {short(since, now)}. "

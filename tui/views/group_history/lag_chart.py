@@ -33,7 +33,8 @@ def draw_lag_chart(
     """Draw lag samples as a titled area chart, or return no lines if no sample shows any lag."""
     if not any(lag for _, lag in points):
         return ()
-    start, end = points[0][0], points[-1][0]
+    start = points[0][0]
+    end = points[-1][0]
     data = AreaData(points, end, max(1.0, end - start), short_number, times.shown_zone, tuple(marks))
     chart = area_chart(data, size.width, size.height, size.glyphs)
     return ((TextRun("Total lag", Tone.TITLE),), *chart)

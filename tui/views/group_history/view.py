@@ -105,7 +105,9 @@ class GroupHistoryView(PageTabView, TableScreen):
         """Show the history of the location's group, discarding the history of any other group."""
         name = str(place.subject)
         if name != self._group:
-            self._group, self._cached_log, self.name_filter = name, None, NameFilter()
+            self.name_filter = NameFilter()
+            self._group = name
+            self._cached_log = None
             self._reader.value = self._reader.error = None
             self._reader.invalidate()
         super().show_location(place)
@@ -120,7 +122,8 @@ class GroupHistoryView(PageTabView, TableScreen):
 
         Raises NoResponseError if the log cannot be read for a reason other than a missing permission.
         """
-        topics, log = self.state.newest.topics, self._cached_log
+        topics = self.state.newest.topics
+        log = self._cached_log
         since_ms = round(self.state.now() * 1000) - tuple(SPANS.values())[self._span] // _MS
         if log is not None:
             return await compute_history(cluster.pool, topics, log, since_ms)

@@ -44,11 +44,14 @@ class GroupConfigs:
 
     def draw(self) -> None:
         """Reload the configs if they are due, and show them in the view's active table."""
-        view, reader = self._view, self._reader
+        view = self._view
+        reader = self._reader
         if view.subject != self._requested:
             reader.cancel()
             reader.invalidate()
-            self._requested, reader.value, reader.error = view.subject, None, None
+            self._requested = view.subject
+            reader.value = None
+            reader.error = None
         if view.state.player is None:
             reader.refresh_if_due()
         view.table.empty_text = self._empty_text()

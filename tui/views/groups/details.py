@@ -127,7 +127,8 @@ def _partition_name(part: GroupPartition) -> str:
 
 def _partition_line(part: GroupPartition, topics: tuple[str, ...], name_width: int, offline: Offline) -> Line:
     """Format a partition's name, committed offset, end offset, lag, time lag and consumer."""
-    member, is_offline = part.member, (part.topic, part.index) in offline
+    member = part.member
+    is_offline = (part.topic, part.index) in offline
     end, lag = end_and_lag(part, is_offline=is_offline)
     cells = (
         TextRun(committed_cell(part).text),

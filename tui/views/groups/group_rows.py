@@ -165,7 +165,8 @@ class GroupPartitionRows(NamedRows):
         offline: Offline = NONE_OFFLINE,
     ) -> None:
         self._offline = offline
-        self._is_empty, self._is_stale = is_empty, is_stale
+        self._is_empty = is_empty
+        self._is_stale = is_stale
         self._topics = topics = set(filter(matches, {part.topic for part in parts}))
         self._parts = [part for part in parts if part.topic in topics]
         if offline:

@@ -123,7 +123,8 @@ class GroupView(PageTabView, TabbedView):
 
     def update_view(self) -> None:
         """Refresh the group's summary and the active tab's table."""
-        group, detail = self._group, self._detail
+        group = self._group
+        detail = self._detail
         retention = retention_lookup(self.state.snapshot.topics, self.state.snapshot.sizes)
         is_stale = group is not None and self.state.groups.is_stale(group)
         offline = offline_in(detail, self.state.snapshot.topics)
@@ -170,10 +171,8 @@ class GroupView(PageTabView, TabbedView):
                 return GROUPS_UNSUPPORTED
             if no_groups_reason(self.state.snapshot) is not None:
                 return no_groups_hint(self.state.key("problems"))
-            name, is_part = (
-                safe(self.subject),
-                any(self.subject in each for each in self.state.groups.by_name),
-            )
+            name = safe(self.subject)
+            is_part = any(self.subject in each for each in self.state.groups.by_name)
             hint = (
                 f"\nTo list the groups with that text in their name, type :groups {name}" if is_part else ""
             )
@@ -289,5 +288,6 @@ def export_offsets(group: str, parts: Iterable[GroupPartition], now: float) -> s
     Both ktui's offset reset and Kafka's own tool can read the file. An existing file is never overwritten.
     """
     offsets = {(part.topic, part.index): part.committed for part in parts if part.committed is not None}
-    stem, text = file_stem(group, now), format_offsets_csv({group: offsets})
+    stem = file_stem(group, now)
+    text = format_offsets_csv({group: offsets})
     return write_new_files(stem, {"csv": (text,)}, f"{counted(len(offsets), 'offset')} in ")

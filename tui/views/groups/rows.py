@@ -128,7 +128,8 @@ class GroupRows(NamedRows):
     ) -> GroupRows:
         """Return a model with the same groups in the same order, but with details from a newer snapshot."""
         rows = GroupRows(self.groups, view, spark_width, topics, problems=problems)
-        rows._index_by_name, rows._names = self._index_by_name, self._names
+        rows._index_by_name = self._index_by_name
+        rows._names = self._names
         return rows
 
 
@@ -149,7 +150,8 @@ def group_row(
     trend = trend_cell(None if detail is None else as_consumed(detail).trend, lag)
     catch_up = catch_up_cell(detail if detail is not None and is_late(detail) else None)
     if status.tone is Tone.MUTED:  # Lag also grows between commits, and in every abandoned group.
-        trend, catch_up = replace(trend, tone=Tone.MUTED), replace(catch_up, tone=Tone.MUTED)
+        trend = replace(trend, tone=Tone.MUTED)
+        catch_up = replace(catch_up, tone=Tone.MUTED)
     consumed, produced = pace_cells(detail)
     name = safe(quote_if_padded(group.name))
     cells: dict[str, Cell] = {

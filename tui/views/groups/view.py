@@ -138,11 +138,9 @@ class GroupListView(DetailedTableView):
                 groups = yield from self._problems_first(groups)
             if self.sort == (self.SORTS[0], False) and self.state.snapshot.topics.health.offline:
                 groups = yield from self._blocked_first(groups)
-            self._cache_key, self._cached_rows, self._ordered_at = (
-                cache_key,
-                rows.GroupRows(groups, snapshot),
-                now,
-            )
+            self._cached_rows = rows.GroupRows(groups, snapshot)
+            self._cache_key = cache_key
+            self._ordered_at = now
         return self._cached_rows.over(
             snapshot, self.spark_width, self.state.snapshot.topics, self.state.problems
         )
@@ -154,15 +152,18 @@ class GroupListView(DetailedTableView):
 
     def _problems_first(self, groups: Sequence[GroupListing]) -> Steps[Sequence[GroupListing]]:
         """Reorder groups by the attention that they need. By time lag alone, abandoned ones would come first."""
-        details, tones = self.state.groups.details, problem_tones(self.state.problems)
+        details = self.state.groups.details
+        tones = problem_tones(self.state.problems)
         return sorted_in_steps(
             groups, lambda group: attention_rank(details.get(group.name), tones.get(group.name), group.state)
         )
 
     def _blocked_first(self, groups: Sequence[GroupListing]) -> Steps[Sequence[GroupListing]]:
         """Put the groups that read an offline partition first. Their unknown time lag would put them last."""
-        details, topics = self.state.groups.details, self.state.snapshot.topics
-        blocked, others = list[GroupListing](), list[GroupListing]()
+        details = self.state.groups.details
+        topics = self.state.snapshot.topics
+        blocked = list[GroupListing]()
+        others = list[GroupListing]()
         for group in groups:
             (blocked if offline_in(details.get(group.name), topics) else others).append(group)
             yield
@@ -170,7 +171,9 @@ class GroupListView(DetailedTableView):
 
     def _qualified_groups(self) -> Steps[frozenset[str]]:
         """Incrementally find the groups that pass a filter with qualifiers."""
-        matcher, groups, found = self._matcher(), self.state.groups, []
+        matcher = self._matcher()
+        groups = self.state.groups
+        found = []
         for group in groups.listed:
             subject = self._row_subject(group.name).searched_by(group.name)
             if matcher.query.uses(STATE):
@@ -193,7 +196,8 @@ class GroupListView(DetailedTableView):
         detail = self.state.groups.details.get(str(self.table.cursor_key))
         if detail is None:
             return ()
-        settings, group = self.state.settings, self.state.groups.by_name.get(detail.name)
+        settings = self.state.settings
+        group = self.state.groups.by_name.get(detail.name)
         glyphs = self.state.glyphs
         keymap = settings.keymap if self.state.player is None else None
         options = GroupDetailOptions(

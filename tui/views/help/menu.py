@@ -58,8 +58,11 @@ class ActionMenu(SafeModalScreen[str | None]):
         reference: Callable[[], Screen[None]],
     ) -> None:
         super().__init__()
-        self._screen_name, self._purpose, self._reference = screen, purpose, reference
-        self._own, self._all = actions, (*actions, *others)
+        self._screen_name = screen
+        self._purpose = purpose
+        self._reference = reference
+        self._own = actions
+        self._all = (*actions, *others)
         self._listed = actions
         self._query: str | None = None
         """The search text, or None before a search has begun."""
@@ -124,7 +127,8 @@ class ActionMenu(SafeModalScreen[str | None]):
         self.app.call_later(self.app.action_command_palette)
 
     def _search(self, query: str | None) -> None:
-        self._query, self._selected = query, 0
+        self._query = query
+        self._selected = 0
         self._listed = search(self._all, query.strip()) if query and query.strip() else self._own
         self._draw()
 
@@ -148,7 +152,8 @@ class ActionMenu(SafeModalScreen[str | None]):
         """Lay out the actions down as few columns as hold them, scrolling sideways only if they still do not fit."""
         if not self._listed:
             return [(TextRun("No action here matches. Press ctrl+p to search the commands of all screens."),)]
-        width, height = self.app.size.width - 2, max(1, self.app.size.height - _FIXED_ROWS)
+        width = self.app.size.width - 2
+        height = max(1, self.app.size.height - _FIXED_ROWS)
         columns = max(1, min(ceil(len(self._listed) / height), width // _MIN_COLUMN_WIDTH))
         self._rows = min(height, ceil(len(self._listed) / columns))
         first = max(0, self._selected // self._rows - columns + 1) * self._rows

@@ -169,10 +169,8 @@ def _command_lines(command: Command, is_available: bool, keymap: Mapping[str, st
         else f"{command.display_name} {command.argument.value}"
     )
     invocation = how_to_run(command, keymap)
-    key, tone = (
-        "" if invocation == command.display_name else invocation,
-        Tone.NORMAL if is_available else Tone.MUTED,
-    )
+    key = "" if invocation == command.display_name else invocation
+    tone = Tone.NORMAL if is_available else Tone.MUTED
     start = (
         TextRun(f"  {key:<6}", Tone.KEY if is_available else Tone.MUTED),
         TextRun(f" {usage:<24} ", tone),

@@ -69,7 +69,8 @@ class LatencyView(DetailedTableView):
 
     def build(self) -> Steps[RowModel]:
         yield from ()
-        width, has_metrics = self.spark_width, self._has_metrics
+        width = self.spark_width
+        has_metrics = self._has_metrics
         return TupleModel([rows.row(each, width, has_metrics=has_metrics) for each in self._brokers.values()])
 
     def show_model(self, model: RowModel) -> None:
@@ -77,13 +78,15 @@ class LatencyView(DetailedTableView):
             self._fit_columns()
         super().show_model(model)
         if self._opened_at is not None and model.count:
-            subject, self._opened_at = self._opened_at.subject, None
+            subject = self._opened_at.subject
+            self._opened_at = None
             slow = (each.broker for each in self._brokers.values() if each.is_slow)
             self.table.move_to_key(next(slow, None) if subject is None else subject)
 
     def details(self) -> Steps[Sequence[Line]]:
         yield from ()
-        key, width = self.table.cursor_key, self.detail_panel.content_size.width or self.size.width
+        key = self.table.cursor_key
+        width = self.detail_panel.content_size.width or self.size.width
         if not isinstance(key, int) or key not in self._brokers:
             return ()
         lines = [heading((TextRun(f"Broker {key}", Tone.TITLE),), width)]

@@ -24,7 +24,8 @@ def logger_rows(levels: Mapping[str, str], timers: Mapping[str, LevelTimer], now
     """Yield a row per logger: first those with a timer, then those that differ from their parent, then the rest."""
     inherits = {name: matches_parent(levels, name) for name in levels}
     for name in sorted(levels, key=lambda name: (name not in timers, inherits[name])):
-        level, tone = levels[name], Tone.MUTED if inherits[name] else Tone.NORMAL
+        level = levels[name]
+        tone = Tone.MUTED if inherits[name] else Tone.NORMAL
         level_cell = TextRun(safe(level), Tone.WARN if level in VERBOSE_LEVELS else tone)
         yield Row(name, (TextRun(safe(name), tone), level_cell, _restore_cell(timers.get(name), now)))
 

@@ -71,12 +71,15 @@ class LogLevelsView(PageTabView, TableView):
     def show_location(self, place: Location) -> None:
         """Show the loggers of the location's broker and reload them."""
         if isinstance(place.subject, int) and place.subject != self._broker:
-            self._broker, self._reader.error, self.marks = place.subject, None, frozenset()
+            self._broker = place.subject
+            self._reader.error = None
+            self.marks = frozenset()
         self._reader.invalidate()
         super().show_location(place)
 
     async def _fetch(self, cluster: LiveCluster) -> BrokerLoggers:
-        broker, self._all_timers = self._broker, cluster.log_level_timers
+        broker = self._broker
+        self._all_timers = cluster.log_level_timers
         return BrokerLoggers(broker, await read_loggers(cluster.operator.admin, broker))
 
     @property

@@ -108,7 +108,8 @@ class MirrorView(DetailedTableView):
         super().update_view()
 
     def _summary_lines(self, result: PeerReport) -> Iterator[Line]:
-        flows, not_checked = result.report.flows, result.report.not_checked
+        flows = result.report.flows
+        not_checked = result.report.not_checked
         width = self.size.width - _SCROLLBAR_WIDTH
         for flow in flows:
             yield from rows.wrapped(words.describe_flow(flow), words.flow_tone(flow), width)
@@ -127,7 +128,8 @@ class MirrorView(DetailedTableView):
         """Incrementally build a row for each topic and group."""
         if (result := self._result) is not self._built[0]:
             entries = [] if result is None else rows.entries(result.report)
-            built, pace = [], StepTimer()
+            built = []
+            pace = StepTimer()
             for entry in entries:
                 built.append(rows.entry_row(entry))
                 if pace.is_over():
@@ -139,7 +141,8 @@ class MirrorView(DetailedTableView):
 
     def details(self) -> Steps[Sequence[Line]]:
         yield from ()
-        entry, width = self._entries.get(self.table.cursor_key), self.size.width - _SCROLLBAR_WIDTH
+        entry = self._entries.get(self.table.cursor_key)
+        width = self.size.width - _SCROLLBAR_WIDTH
         if entry is None:
             return ()
         return (
@@ -148,7 +151,8 @@ class MirrorView(DetailedTableView):
         )
 
     def title(self) -> Line:
-        result, age_s = self._result, self.reader.age_s() or 0.0
+        result = self._result
+        age_s = self.reader.age_s() or 0.0
         peer = f"  with {safe(result.peer)}" if result and result.peer else ""
         checked = f"  checked {age(age_s)} ago" if result and age_s >= 2 * PERIOD_S else ""
         return (TextRun("Mirror", Tone.TITLE), TextRun(peer + checked, Tone.MUTED))

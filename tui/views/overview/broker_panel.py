@@ -76,7 +76,8 @@ def broker_panel(
     if not snapshot.brokers_loaded:
         return Panel((TextRun("Brokers", Tone.TITLE),), rows=(PanelRow((TextRun("loading…", Tone.MUTED),)),))
     advice = [PanelRow(advice_line, RowLink(PROBLEMS, "elect"))] if advice_line and rows > 1 else []
-    brokers, rows = snapshot.brokers, rows - len(advice)
+    brokers = snapshot.brokers
+    rows = rows - len(advice)
     if len(brokers) > rows:
         brokers = tuple(sorted(brokers, key=lambda broker: _health(facts, broker).is_up))[: rows - 1]
     spare = rows - max(1, len(snapshot.brokers))
@@ -177,7 +178,8 @@ def _broker_line(
     if broker.state is not BrokerState.UP or cell_width(state) > widths.state:
         return (*name, *state) if cell_width((*name, *state)) <= width else (*name[:-1], *state)
     leaders = number(share.leaders) if snapshot.knows_topics else UNKNOWN
-    per_s, cells = rate(broker_rate(facts.rates, broker.id)), widths.spark - 1
+    per_s = rate(broker_rate(facts.rates, broker.id))
+    cells = widths.spark - 1
     spark = broker_sparkline(facts.rates, broker.id, cells, top)
     disk = _disk_usage(snapshot, broker)
     return (
@@ -236,7 +238,8 @@ def _disk_usage(snapshot: ClusterSnapshot, broker: Broker) -> TextRun:
 
 def _controller_lines(facts: OverviewFacts, width: int) -> Iterator[Line]:
     """Yield lines that describe the quorum's voters and health, or only the controller if there is no quorum."""
-    snapshot, since = facts.snapshot, _since(facts)
+    snapshot = facts.snapshot
+    since = _since(facts)
     quorum = snapshot.quorum
     if quorum is None:
         line = TextRun("Controller  ", Tone.TITLE), _controller_label(snapshot), TextRun(since, Tone.MUTED)
@@ -261,7 +264,8 @@ def _controller_lines(facts: OverviewFacts, width: int) -> Iterator[Line]:
 
 def _controller_summary(snapshot: ClusterSnapshot, *, has_row: bool, is_named: bool) -> Line:
     """Format the number of caught-up voters for the panel's title, and the controller unless a row names it."""
-    quorum, controller = snapshot.quorum, snapshot.controller
+    quorum = snapshot.quorum
+    controller = snapshot.controller
     if snapshot.has_no_controller:
         return (TextRun("  no controller", Tone.BAD),)
     if quorum is None and has_row:
@@ -276,7 +280,8 @@ def _controller_summary(snapshot: ClusterSnapshot, *, has_row: bool, is_named: b
         )
     if quorum is None or controller is None:
         return (TextRun("  controller "), _controller_label(snapshot))
-    lagging, voters = {voter.id for voter in lagging_voters(snapshot)}, len(quorum.voters)
+    lagging = {voter.id for voter in lagging_voters(snapshot)}
+    voters = len(quorum.voters)
     unconfirmed = just_failed_voters(snapshot) - lagging
     caught_up = voters - len(lagging) - len(unconfirmed)
     count = f"  quorum {'≥' if unconfirmed else ''}{caught_up}/{voters}"

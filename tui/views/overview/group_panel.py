@@ -127,7 +127,8 @@ def group_panel(
     omitted = already_shown.intersection(detail.name for detail in lagging)
     omitted = omitted if len(omitted) < len(groups.listed) else frozenset()
     ranked = [row for row in _ranked_rows(facts, rows + len(omitted)) if row.name not in omitted]
-    total, urgent = len(groups.listed) - len(omitted), len(lagging) - len(omitted)
+    total = len(groups.listed) - len(omitted)
+    urgent = len(lagging) - len(omitted)
     shown = _panel_rows(ranked, total, urgent, width, rows, "other group" if omitted else "group")
     has_columns = any(row.key != RowLink(GROUPS) for row in shown)
     if not shown:
@@ -154,7 +155,8 @@ def folded_group_rows(facts: OverviewFacts, limit: int, *, omitted: frozenset[st
 
     Lag without a problem adds no row, or each run of a batch consumer would move the panels below.
     """
-    lagging, tones = _urgent_groups(facts.groups, facts.problems), problem_tones(facts.problems)
+    lagging = _urgent_groups(facts.groups, facts.problems)
+    tones = problem_tones(facts.problems)
     others = _ranked_rows(facts, limit)[len(lagging) :]
     doubtful = sum(row.status.tone in (Tone.WARN, Tone.BAD) for row in others)
     unnamed = [detail.name for detail in lagging if detail.name not in omitted]
@@ -169,7 +171,8 @@ def _ranked_rows(facts: OverviewFacts, limit: int) -> list[_GroupRow]:
 
     The list is empty if nothing is known about any group, because one sentence can then give the reason.
     """
-    groups, tones = facts.groups, problem_tones(facts.problems)
+    groups = facts.groups
+    tones = problem_tones(facts.problems)
     rows = {detail.name: _lagging_row(detail) for detail in _urgent_groups(groups, facts.problems)[:limit]}
     polled = groups.listed[:MAX_POLLED_GROUPS]
     details = {group.name: groups.details.get(group.name) for group in polled if not groups.is_stale(group)}
@@ -247,7 +250,8 @@ def _stepped(needed: int, widths: Sequence[int]) -> int:
 
 def _unmeasured_groups(facts: OverviewFacts) -> Iterator[str]:
     """Yield the groups whose coordinator does not respond, or that lack an end offset while a broker is down."""
-    groups, are_all_up = facts.groups, count_brokers_up(facts.snapshot) == len(facts.snapshot.brokers)
+    groups = facts.groups
+    are_all_up = count_brokers_up(facts.snapshot) == len(facts.snapshot.brokers)
     for group in groups.listed[:MAX_POLLED_GROUPS]:
         detail = groups.details.get(group.name)
         parts = () if are_all_up or detail is None else detail.parts or ()
@@ -270,7 +274,8 @@ def _no_groups_message(facts: OverviewFacts) -> str:
 
 def _no_lag_reason(facts: OverviewFacts) -> str:
     """Return the reason why no group can be shown as either lagging or keeping up."""
-    groups, are_all_up = facts.groups, count_brokers_up(facts.snapshot) == len(facts.snapshot.brokers)
+    groups = facts.groups
+    are_all_up = count_brokers_up(facts.snapshot) == len(facts.snapshot.brokers)
     if any(map(groups.is_stale, groups.listed[:MAX_POLLED_GROUPS])):
         return "lag unknown: coordinator unavailable"
     details = [groups.details.get(group.name) for group in groups.listed[:MAX_POLLED_GROUPS]]
@@ -302,22 +307,24 @@ def _lagging_row(detail: GroupDetail) -> _GroupRow:
     read = as_consumed(detail)
     status, tone = _STATUS_LABELS.get(state, (label if label == CATCHES_UP else "lagging", Tone.NORMAL))
     if read.status is LagStatus.OK and read.lost:
-        status, tone = "records lost", Tone.BAD
+        status = "records lost"
+        tone = Tone.BAD
     if state is LagStatus.WARNING and read.trend and read.trend > 0:
         status += f", +{rate(read.trend)}/s"
-    lag, time_lag = (
-        TextRun(lag_cell(detail).text, Tone.TITLE),
-        TextRun(time_lag_cell(detail).text, Tone.TITLE),
-    )
+    lag = TextRun(lag_cell(detail).text, Tone.TITLE)
+    time_lag = TextRun(time_lag_cell(detail).text, Tone.TITLE)
     return _GroupRow(detail.name, TextRun(status, tone), lag, time_lag)
 
 
 def _other_row(name: str, detail: GroupDetail | None) -> _GroupRow:
     """Format a group that is not urgent. An empty group says so without waiting for a lag status."""
-    status, lag, time_lag = status_cell(detail), lag_cell(detail), time_lag_cell(detail)
+    status = status_cell(detail)
+    lag = lag_cell(detail)
+    time_lag = time_lag_cell(detail)
     if detail is None or is_running(detail):
         return _GroupRow(name, status, lag, time_lag)
     if status.text == READING or (detail.status is None and status.text):
         status = TextRun(NO_MEMBERS, Tone.MUTED)
-    lag, time_lag = TextRun(lag.text, Tone.MUTED), TextRun(time_lag.text, Tone.MUTED)
+    lag = TextRun(lag.text, Tone.MUTED)
+    time_lag = TextRun(time_lag.text, Tone.MUTED)
     return _GroupRow(name, status, lag, time_lag)

@@ -52,11 +52,13 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
     tone = SEVERITY_TONE[worst.severity]
     broker_id = worst.about.broker if _is_broker_down(worst) else None
     broker = None if broker_id is None else facts.snapshot.broker(broker_id)
-    words, note = _panel_title(facts, worst, broker, width - _TITLE_MARGIN), _duration_note(facts, worst)
+    words = _panel_title(facts, worst, broker, width - _TITLE_MARGIN)
+    note = _duration_note(facts, worst)
     if ELLIPSIS in words:  # A whole name is worth more than the long form of the duration.
         whole = _panel_title(facts, worst, broker, width - _BRIEF_TITLE_MARGIN)
         if ELLIPSIS not in whole:
-            words, note = whole, _duration_note(facts, worst, is_brief=True)
+            words = whole
+            note = _duration_note(facts, worst, is_brief=True)
     title: Line = (TextRun(f"{SEVERITY_SIGN[worst.severity]} {words}", tone),)
     if broker is not None:
         title = (*title, TextRun(f"  {address_and_rack(broker)}".rstrip(), Tone.MUTED))
@@ -81,7 +83,8 @@ def _essential_rows(
 
     If several nodes are down, one recovery list follows them all, instead of advice beside each.
     """
-    problems, impact = facts.problems.problems, tuple(_impact_rows(facts, worst, width))
+    problems = facts.problems.problems
+    impact = tuple(_impact_rows(facts, worst, width))
     recovery = recovery_list_line(problems, facts.snapshot, facts.hint, width)
     if not recovery:
         return (*impact, PanelRow(next_step_line(worst, facts.snapshot, facts.hint, width, problems))), ()

@@ -37,6 +37,7 @@ def divide_height(height: int, claims: Iterable[Claim], fillers: Iterable[Area])
         has = granted.get(area, 0)
         gets = min(wanted, has + height)
         if gets > has and (has or 0 < least <= gets):
-            granted[area], height = gets, height - (gets - has)
+            granted[area] = gets
+            height = height - (gets - has)
     granted[next((area for area in fillers if area in granted), Area.HEALTH)] += height
     return granted

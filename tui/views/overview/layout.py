@@ -65,7 +65,9 @@ class _Board:
 
     def __init__(self, facts: OverviewFacts, size: Size, *, has_chart: bool) -> None:
         self.placed: list[PlacedPanel] = []
-        self._facts, self._size, self._has_chart = facts, size, has_chart
+        self._facts = facts
+        self._size = size
+        self._has_chart = has_chart
         self._frame = _BOX if size.width >= BOXED_MIN_WIDTH else _RULE
         self._topics: TopicLists = topic_lists(facts)
         width = inner_width(size.width, is_boxed=self._frame == _BOX)
@@ -94,9 +96,11 @@ class _Board:
 
     def _stack_claims(self) -> Iterator[Claim]:
         """Yield what an outage needs, then the usual topics, and then the details."""
-        facts, topics = self._facts, self._topics
+        facts = self._facts
+        topics = self._topics
         groups = partial(folded_group_rows, facts, omitted=_subjects(self._health, None, ScreenName.GROUP))
-        count, advice = max(1, len(facts.snapshot.brokers)), bool(self._advice)
+        count = max(1, len(facts.snapshot.brokers))
+        advice = bool(self._advice)
         brokers = count + advice + needs_controller_row(facts.snapshot)
         yield Claim(Area.HEALTH, self._least_health, 1)
         yield Claim(Area.BROKERS, _RULE + min(4, count) + advice, 2)
@@ -169,7 +173,10 @@ class _Board:
 
     def _add_topics_and_events(self, region: Region, events: Region) -> None:
         """Add the changed, the busiest and, if they leave room, the largest topics. Then add the events."""
-        facts, lists, frame, first = self._facts, self._topics, self._frame, len(self.placed)
+        facts = self._facts
+        lists = self._topics
+        frame = self._frame
+        first = len(self.placed)
         height = lists.height(len(lists), frame) if lists else 0
         has_room = (self._has_chart or frame == _BOX) and region.height - height >= frame + 3
         has_largest = not lists or (has_room and bool(facts.largest))
@@ -207,7 +214,8 @@ def _subjects(panel: Panel, rows: int | None, screen: ScreenName) -> frozenset[s
 
 def _stacked(region: Region, *heights: int | None) -> list[Region]:
     """Cut parts of the given heights off the top of a region."""
-    parts, y = [], region.y
+    parts = []
+    y = region.y
     for height in heights:
         parts.append(Region(region.x, y, region.width, height or 0))
         y += height or 0

@@ -66,7 +66,8 @@ def topic_lists(facts: OverviewFacts) -> TopicLists:
 
     A busy topic keeps its rank if its change came with a broker's failure, or it is one of many that started.
     """
-    rates, topics = facts.rates.with_lower_bounds, facts.snapshot.topics
+    rates = facts.rates.with_lower_bounds
+    topics = facts.snapshot.topics
     offline = {change.topic: change.before for change in find_interrupted_topics(topics, facts.rates)}
     # An outage also stops topics that are not fully offline, and those can be far larger.
     lost = {

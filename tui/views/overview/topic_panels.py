@@ -71,7 +71,8 @@ def _panel(
 
     With `times`, a mark also has the clock time if that fits, so that it can be compared with a deployment.
     """
-    rates, cells = facts.rates.with_lower_bounds, spark_width(width)
+    rates = facts.rates.with_lower_bounds
+    cells = spark_width(width)
     text_cells = max(0, width - _RATE_WIDTH - 1 - cells)
     if text_cells >= name_width + MARK_WIDTH:
         spare = text_cells - min(name_width, max(map(len, names), default=0))

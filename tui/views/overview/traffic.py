@@ -86,7 +86,8 @@ def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     if has_traffic:
         lines = area_chart(_chart_data(facts), width, rows, facts.glyphs)
     elif not rows:
-        note, lines = _no_traffic_message(rates), ()
+        note = _no_traffic_message(rates)
+        lines = ()
     shown = tuple(PanelRow(line) for line in lines)
     return Panel(title, (TextRun(note, Tone.MUTED),) if note else (), shown, RowLink(CHART))
 
@@ -168,7 +169,8 @@ def _chart_data(facts: OverviewFacts) -> AreaData:
 
 def largest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the panel that lists the topics that use the most disk space."""
-    listed, stale = tuple(name for name, _ in facts.largest[:rows]), brokers_with_stale_sizes(facts.snapshot)
+    listed = tuple(name for name, _ in facts.largest[:rows])
+    stale = brokers_with_stale_sizes(facts.snapshot)
     marks = {name: "~" if has_stale_size(facts.snapshot.topics.get(name), stale) else "" for name in listed}
     shown = tuple(
         PanelRow(

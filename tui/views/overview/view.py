@@ -132,7 +132,8 @@ class OverviewView(View):
 
     def _compute_panel_data(self) -> Steps[None]:
         """Incrementally recompute the affected partitions, the largest and busiest topics, and the rate history."""
-        snapshot, rates = self.state.snapshot, self.state.rates
+        snapshot = self.state.snapshot
+        rates = self.state.rates
         self._damage = yield from self._search.find(snapshot.topics)
         if snapshot.sizes.revision != self._sizes_revision:
             self._largest = yield from find_largest_topics(snapshot.sizes, MAX_LISTED_TOPICS)
@@ -151,7 +152,8 @@ class OverviewView(View):
 
     def _show_panels(self, _: None) -> None:
         """Lay out and draw the panels, unless the board has no size yet."""
-        size, self._shown_problems = self._board.size, self.state.problems
+        size = self._board.size
+        self._shown_problems = self.state.problems
         if size.width and size.height:
             self._board.show(lay_out_panels(self._collect_facts(), size, terminal_lines=self.app.size.height))
 
@@ -244,7 +246,8 @@ class OverviewView(View):
 
     def spelled_out_subject(self) -> Subject:
         """Return no subject while the health panel's title is selected and already has the whole name."""
-        subject, placed = self._current_subject(), self._board.placed
+        subject = self._current_subject()
+        placed = self._board.placed
         if subject.chain and self._board.selected == placed[0].panel.key:
             return NO_SUBJECT if safe(subject.chain[0].name) in plain(placed[0].panel.title) else subject
         return subject

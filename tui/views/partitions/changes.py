@@ -39,7 +39,8 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
     If no partition is selected, include every partition that is not led by its preferred replica, limited to
     the selected topics or brokers.
     """
-    partitions, snapshot = dict(chosen.partitions), app.state.newest
+    partitions = dict(chosen.partitions)
+    snapshot = app.state.newest
     brokers = [broker.id for broker in chosen.resources_as(SelectedBroker)]
     if not partitions and not snapshot.knows_topics:
         app.refuse("Topics have not been loaded yet, or you are not authorized to describe them.")

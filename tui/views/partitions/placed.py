@@ -73,7 +73,9 @@ class PlacedPartitionsView(PageTabView, PartitionTableView):
             super().run_command(name)
 
     def create_selector(self) -> PartitionSelector:
-        brokers, name, has_followers = self._brokers, self._topic, not self._leaders_only
+        brokers = self._brokers
+        name = self._topic
+        has_followers = not self._leaders_only
 
         def pick(topic: Topic) -> Iterable[int]:
             if name not in (None, topic.name):

@@ -152,7 +152,8 @@ class PartitionTableView(TableView):
         filter_key = self.filter_key()
         if filter_key is not None or narrowing is not None:
             if (filter_key, narrowing) != self._selector_key or self._selector is None:
-                self._selector, self._selector_key = self._selector_for(named), (filter_key, narrowing)
+                self._selector = self._selector_for(named)
+                self._selector_key = (filter_key, narrowing)
             index = yield from self._selector.select(topics)
         column, is_descending = self.sort
         if self._lists_worst_first and isinstance(index, AllPartitions | SelectedPartitions):
@@ -206,7 +207,8 @@ class PartitionTableView(TableView):
             return topics
         key = (self.name_filter.text, named)
         if key != self._name_selector_key or self._name_selector is None:
-            matches, parent = self.name_filter.matches, named and named[0]
+            matches = self.name_filter.matches
+            parent = named and named[0]
             self._name_selector = TopicSelector(lambda topic: topic.name == parent or matches(topic.name))
             self._name_selector_key = key
         return (yield from self._name_selector.select(topics))
@@ -396,7 +398,8 @@ class BrokerPartitionsView(PageTabView, PartitionTableView):
     def show_location(self, place: Location) -> None:
         """Show the broker that `place` names. If it is a different broker, reset the filters, marks and sort order."""
         if isinstance(place.subject, int) and place.subject != self._broker:
-            self._broker, self._partition_filter = place.subject, BrokerPartitionFilter.ALL
+            self._broker = place.subject
+            self._partition_filter = BrokerPartitionFilter.ALL
             self.marks = frozenset()
             self._use_default_sort()
             self.table.move_to_index(0)

@@ -130,7 +130,8 @@ class PrefixRows(NamedRows):
         return Row(group.label, cells_in_order(COLUMNS, cells))
 
     def _size_cell(self, group: TopicGroup) -> TextRun:
-        total, stale = self._figures.sizes[group.label], self._figures.stale_brokers
+        total = self._figures.sizes[group.label]
+        stale = self._figures.stale_brokers
         if total is None:
             return TextRun(self._figures.size_unknown, value=None)
         is_stale = bool(stale) and any(has_stale_size(topic, stale) for topic in group.topics)

@@ -94,7 +94,8 @@ class PrefixesView(TableView):
 
     def build(self) -> Steps[RowModel]:
         """Incrementally group the topics that pass the filter, and sum and sort the groups."""
-        snapshot, rates = self.state.snapshot, self.state.rates
+        snapshot = self.state.snapshot
+        rates = self.state.rates
         topics = yield from self._topic_selector().select(snapshot.topics)
         yield from self._regroup(topics)
         figures = yield from self._figures()
@@ -102,7 +103,8 @@ class PrefixesView(TableView):
         self._totals = (yield from by_prefix.totals_title(topics, snapshot, rates)) if is_narrowed else ()
         if self._history.topic_slots is not rates.topics.slots:
             self._history = GroupHistory(self._groups, rates.topics.slots)
-        summed, width = self._history.snapshot(rates, figures.rates), self.spark_width
+        summed = self._history.snapshot(rates, figures.rates)
+        width = self.spark_width
         self._summed = summed
         yield
         busiest = summed.busiest(SHARED_SCALE_TOPICS) if self.state.has_common_scale else ()
@@ -111,7 +113,8 @@ class PrefixesView(TableView):
 
     def _topic_selector(self) -> TopicSelector:
         self._topic_matcher = self._matcher()  # The selector outlives the cluster state that it was made for.
-        prefix, hides_internal = self._prefix, self.name_filter.is_empty and not self._prefix
+        prefix = self._prefix
+        hides_internal = self.name_filter.is_empty and not self._prefix
         key = (self._topic_matcher.cache_key, prefix)
 
         def passes(topic: Topic) -> bool:
@@ -135,9 +138,12 @@ class PrefixesView(TableView):
             self._name_width = max([len("PREFIX↓"), *map(len, labels)])
 
     def _figures(self) -> Steps[rows.PrefixFigures]:
-        snapshot, rates = self.state.snapshot, self.state.rates
-        stalls, summed = Stalls.from_snapshot(snapshot), 0
-        group_rates, group_sizes = {}, {}
+        snapshot = self.state.snapshot
+        rates = self.state.rates
+        stalls = Stalls.from_snapshot(snapshot)
+        summed = 0
+        group_rates = {}
+        group_sizes = {}
         for group in self._groups:
             group_rates[group.label] = total_rate(group.names, rates)
             group_sizes[group.label] = total_size(group.names, snapshot.sizes.by_topic)
@@ -216,7 +222,8 @@ class PrefixesView(TableView):
     def _open(self, event: BigTable.Selected) -> None:
         """List the topics of the selected prefix, or open the topic that has none."""
         event.stop()
-        model, label = self.table.model, str(event.key)
+        model = self.table.model
+        label = str(event.key)
         if not isinstance(model, rows.PrefixRows) or (index := model.index_of(label)) is None:
             return
         if model.groups[index].is_prefix:

@@ -85,7 +85,8 @@ def _affects_line(text: str) -> Line:
 
 def _affected_topics(problem: Problem, damage: PartitionImpact) -> tuple[Sequence[str], Sequence[str]]:
     """Return the topics that the problem blocks, and the topics that one more failure would block."""
-    topic, effect = problem.about.topic, problem.effect
+    topic = problem.about.topic
+    effect = problem.effect
     if topic is None:
         return _topics_at_levels(damage, _STOPPED), _topics_at_levels(damage, _AT_RISK)
     is_stopped = bool(effect.offline or effect.refuse_writes)

@@ -45,10 +45,12 @@ class ProblemSearch:
             state.groups.listed,
             state.connectors,
         )
-        known, results = self._results if inputs == self._inputs else {}, {}
+        known = self._results if inputs == self._inputs else {}
+        results = {}
         for problem in problems:
             results[problem] = known[problem] if problem in known else (yield from _effects(problem, matcher))
-        self._inputs, self._results = inputs, results
+        self._inputs = inputs
+        self._results = results
         return {problem.key: effects for problem, effects in results.items() if effects is not None}
 
 
@@ -85,7 +87,8 @@ class FilteredProblemRows(ProblemListRows):
 
 def _reason(effects: Sequence[Subject], width: int) -> str:
     """Name the worst effect if it is the only one of its kind and fits, or else count those that are like it."""
-    ref, states = effects[0].chain[0], effects[0].states
+    ref = effects[0].chain[0]
+    states = effects[0].states
     count = sum((each.chain[0].kind, each.states) == (ref.kind, states) for each in effects)
     fact = f"{states[0]}: " if states else "affects "
     named = fact + safe(ref.full_name)

@@ -81,10 +81,12 @@ def _fit_columns(
     `note` is the width of the longest reason that a note shows as its impact, which gets only what the titles leave.
     """
     since, name, *_ = columns(room)
-    impact, step = max(impact, _IMPACT.narrowest_width), max(min(step, _NEXT.max_width), _NEXT.width)
+    impact = max(impact, _IMPACT.narrowest_width)
+    step = max(min(step, _NEXT.max_width), _NEXT.width)
     free = room - GUTTER - _SCROLLBAR_WIDTH - since.width - impact - step - 3 * GAP
     extra = max(0, min(note - impact, free - max(title + _TITLE_MARGIN, name.width)))
-    impact, free = impact + extra, free - extra
+    impact = impact + extra
+    free = free - extra
     if free < name.width and room < BARS_MIN_WIDTH:
         # The impact is repeated below the table, so it shrinks before the next step does.
         shared = free - name.width + impact + step
@@ -127,7 +129,10 @@ class ProblemListRows(NamedRows):
     ) -> None:
         self.problems = problems
         self._width = room
-        self._times, self._now, self._key_hint, self._snoozed_until = times, now, key, put_off_until
+        self._times = times
+        self._now = now
+        self._key_hint = key
+        self._snoozed_until = put_off_until
         self._span_s = axis_span(problems, now)
         measured = problems[:_MAX_MEASURED_PROBLEMS]
         self._names = subject_names(problems)

@@ -98,7 +98,8 @@ def _event_steps(group: EventGroup, times: TimeFormatter, now: float) -> Iterato
         )
     if group.size <= _MAX_LISTED and not group.dropped:
         for entry in map(group.entry, range(group.head is not None, group.size)):
-            about, description = entry_subject(entry), describe_entry(entry)
+            about = entry_subject(entry)
+            description = describe_entry(entry)
             yield format_entry_time(entry, times, now), about or description, description if about else ""
         return
     first: dict[EventKind, TimelineEntry] = {}

@@ -104,7 +104,8 @@ def _healthy_reassigning_partitions(stalls: Stalls | None, topic: Topic) -> Iter
     """Return the indexes of the topic's partitions that are being reassigned and are otherwise healthy."""
     if not topic.moving:
         return ()
-    severities, stalled = severity_ranks(topic), stalled_partitions(topic, stalls)
+    severities = severity_ranks(topic)
+    stalled = stalled_partitions(topic, stalls)
     return (
         index
         for index in sorted(set(topic.moving).difference(stalled))
@@ -180,7 +181,8 @@ class PartitionProblemRows(NamedRows):
         key = (topic.name, number)
         since = self._context.since.get(key)
         duration_s = None if since is None else self._context.now - since
-        states, cause = self._context.states, "planned"
+        states = self._context.states
+        cause = "planned"
         if health_class is PartitionClass.OK:
             cause = describe_impact(partition, health_class, states, topic.name)
         elif health_class is not None:

@@ -148,19 +148,23 @@ class ProblemsView(DetailedTableView):
             self._switch_to(ProblemTableMode.ALL)
 
     def _switch_to(self, mode: ProblemTableMode) -> None:
-        self.arranger.sort, self.marks, self._mode = None, frozenset(), mode
+        self.arranger.sort = None
+        self.marks = frozenset()
+        self._mode = mode
         self.rebuild_from_start()
 
     def build(self) -> Steps[RowModel]:
         """Incrementally build the table model for the current mode and filter."""
-        state, snapshot = self.state, self.state.snapshot
+        state = self.state
+        snapshot = self.state.snapshot
         if self._mode is ProblemTableMode.ALL:
             return (yield from self._problem_rows())
         if (stalls := lasting_stalls(snapshot)) != self._stalls:
             self._create_searches(stalls)
         topics = snapshot.topics
         if not self.name_filter.is_empty:  # The lists have a limit, which must not cut off a match.
-            before, self._row_matcher = self._row_matcher, self._matcher()
+            before = self._row_matcher
+            self._row_matcher = self._matcher()
             if self._name_selector is None or before.cache_key != self._row_matcher.cache_key:
                 self._name_selector = TopicSelector(self._may_have_match)
             topics = yield from self._name_selector.select(topics)
@@ -182,7 +186,8 @@ class ProblemsView(DetailedTableView):
         )
 
     def _problem_rows(self) -> Steps[RowModel]:
-        state, every = self.state, self.state.problems
+        state = self.state
+        every = self.state.problems
         display = (self.available_width, state.times, state.now(), state.hint, state.snoozed_until)
         if self.name_filter.is_empty:
             return problem_rows.ProblemListRows(
@@ -220,7 +225,8 @@ class ProblemsView(DetailedTableView):
             self.start_over()
             self.set_filter(str(place.subject))
         elif place.subject is None and self._own_filter is not None:
-            (mode, text), self._own_filter = self._own_filter, None
+            mode, text = self._own_filter
+            self._own_filter = None
             self._switch_to(mode)
             self.set_filter(text)
         super().show_location(place)
@@ -253,7 +259,8 @@ class ProblemsView(DetailedTableView):
     @property
     def _displayed_problem(self) -> Problem | None:
         """Return the problem under the cursor as it is displayed, even if the state no longer has it."""
-        model, index = self.table.model, self.table.cursor_index
+        model = self.table.model
+        index = self.table.cursor_index
         return (
             model.problems[index] if isinstance(model, problem_rows.ProblemListRows) and index >= 0 else None
         )
@@ -262,7 +269,9 @@ class ProblemsView(DetailedTableView):
         """Return the detail lines: the selected problem's impact and events, or the selected topic's unhealthy
         partitions.
         """
-        problem, state, width = self._selected_problem, self.state, self.size.width
+        problem = self._selected_problem
+        state = self.state
+        width = self.size.width
         if problem is not None:
             impact = NO_IMPACT
             # The scan finds a broker's own lagging replicas, but an isolated one does most harm as a leader.
@@ -315,7 +324,8 @@ class ProblemsView(DetailedTableView):
             return (
                 TextRun(f"No {'affected' if self.name_filter.is_empty else 'matching'} {noun}s", Tone.TITLE),
             )
-        text, unhealthy = counted(model.count, noun), self.state.snapshot.topics.health.troubled
+        text = counted(model.count, noun)
+        unhealthy = self.state.snapshot.topics.health.troubled
         if is_by_topic and unhealthy and self.name_filter.is_empty and self._stalls is None:
             text = f"{counted(unhealthy, 'partition')} in {text}"
         return (TextRun(text, Tone.TITLE), TextRun(self._order_note))
@@ -419,7 +429,8 @@ class ProblemsView(DetailedTableView):
     def _open(self, event: BigTable.Selected) -> None:
         """Open the resource that the selected problem is about, or the selected topic."""
         event.stop()
-        problem, topic = self._selected_problem, self.current_topic()
+        problem = self._selected_problem
+        topic = self.current_topic()
         if problem is not None:
             self.post_message(Navigate(problem_location(problem)))
         elif topic is not None:
@@ -478,7 +489,8 @@ class ProblemsView(DetailedTableView):
 
     def visible_topics(self) -> Collection[str]:
         """Return the names of the topics in the visible topic or partition rows."""
-        model, visible = self.table.model, self.table.visible_rows
+        model = self.table.model
+        visible = self.table.visible_rows
         if isinstance(model, topic_problems.TopicProblemRows):
             return {model.index.name_at(row) for row in visible}
         if isinstance(model, problems.PartitionProblemRows):

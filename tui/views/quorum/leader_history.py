@@ -128,9 +128,11 @@ def _chart_lines(
 
 def _leader_bar(terms: Sequence[LeaderTerm], first: float, scale: float, now: float) -> Line:
     """Draw one leader's terms as bars on a timeline, each followed by its duration if there is space."""
-    runs, column = [TextRun(f"   {terms[0].name:<{_NAME_WIDTH - 3}}", Tone.MUTED)], 0
+    runs = [TextRun(f"   {terms[0].name:<{_NAME_WIDTH - 3}}", Tone.MUTED)]
+    column = 0
     for index, term in enumerate(terms):
-        began, ended = term.began or first, now if term.ended is None else term.ended
+        began = term.began or first
+        ended = now if term.ended is None else term.ended
         start = max(column, round((began - first) * scale))
         stop = max(start + 1, round((ended - first) * scale))
         tone = Tone.BAD if term.leader is None else Tone.ACCENT if term.ended is None else Tone.PAST

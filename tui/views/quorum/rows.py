@@ -87,7 +87,8 @@ def rows(
 
     Without a leader, the rows are built from direct queries to the controllers.
     """
-    times, now = times or TimeFormatter(), snapshot.taken_at if now is None else now
+    times = times or TimeFormatter()
+    now = snapshot.taken_at if now is None else now
     quorum = snapshot.quorum
     if quorum is None:
         return (
@@ -127,10 +128,8 @@ def _unresponsive_voter_row(
 ) -> Row:
     """Return the row for a controller that is down or unreachable."""
     health = probed_voter_health(snapshot, controller)
-    state, symbol = (
-        node_label(health, now if health.condition is NodeCondition.DOWN else None),
-        node_symbol(health),
-    )
+    state = node_label(health, now if health.condition is NodeCondition.DOWN else None)
+    symbol = node_symbol(health)
     last_seen = (
         UNKNOWN if controller.answers is None or controller.since is None else times.clock(controller.since)
     )
@@ -151,13 +150,17 @@ def _responding_voter_row(controller: ControllerProbe) -> Row:
     """Return the row for a controller that responded directly, with the leader and epoch that it reports."""
     epoch = "" if controller.epoch is None else f"epoch {controller.epoch}"
     if controller.is_replaced:
-        state, note = node_label(NodeHealth(NodeCondition.REPLACED)), _REPLACED_VOTER
+        state = node_label(NodeHealth(NodeCondition.REPLACED))
+        note = _REPLACED_VOTER
     elif controller.reason is not None:
-        state, note = TextRun("responding", Tone.GOOD), safe(controller.reason)
+        state = TextRun("responding", Tone.GOOD)
+        note = safe(controller.reason)
     elif controller.leader_id is None:
-        state, note = TextRun("no leader", Tone.WARN), f"electing, {epoch}"
+        state = TextRun("no leader", Tone.WARN)
+        note = f"electing, {epoch}"
     else:
-        state, note = TextRun("responding", Tone.GOOD), f"leader {controller.leader_id}, {epoch}"
+        state = TextRun("responding", Tone.GOOD)
+        note = f"leader {controller.leader_id}, {epoch}"
     symbol = TextRun(BROKER_STATE_SYMBOLS[BrokerState.UP], Tone.GOOD)
     return _voter_row(
         controller, state, TextRun("now", Tone.MUTED, value=0), TextRun(note, Tone.MUTED), symbol
@@ -223,7 +226,8 @@ def _replica_row(
     is_leader = replica.id == quorum.leader_id
     caught_up = has_current_log(snapshot, replica)
     health = (voter_health if role == "voter" else observer_health)(snapshot, replica)
-    seconds, note = replica.caught_up_age_s, ""
+    seconds = replica.caught_up_age_s
+    note = ""
     if health.condition is NodeCondition.REPLACED:
         note = _REPLACED_VOTER if role == "voter" else "its previous disk"
     # A broker's address belongs to its current disk only, and is not the listener of its controller.
@@ -297,7 +301,8 @@ def _controller_problem_lines(snapshot: ClusterSnapshot, now: float) -> Iterator
         since = "" if problem.since is None else f" ({age(now - problem.since)})"
         step = next_step(problem)
         advice = f"  Next: {step.words}" if step.command is None else ""
-        tone, symbol = SEVERITY_TONE[problem.severity], SEVERITY_SIGN[problem.severity]
+        tone = SEVERITY_TONE[problem.severity]
+        symbol = SEVERITY_SIGN[problem.severity]
         yield line(
             TextRun(f"{symbol} {problem_title(problem)}{since}", tone),
             f": {describe_effect(problem.effect)}.",

@@ -134,7 +134,8 @@ class QuorumView(TableView):
             width, height = self._history_panel.size
             # Earlier runs are left out, because the leader may have changed while ktui was not running.
             timeline = self.state.cluster_state.timeline
-            terms, since = leader_terms(timeline, self.state.snapshot), timeline.since
+            terms = leader_terms(timeline, self.state.snapshot)
+            since = timeline.since
             self._history_panel.show(
                 leader_history_lines(terms, since, self.state.times, self.state.now(), width, height)
             )
@@ -156,7 +157,8 @@ class QuorumView(TableView):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the table's commands, and the change that applies to the selected row."""
-        offered, state = super().offered_commands(), self.state.snapshot.quorum
+        offered = super().offered_commands()
+        state = self.state.snapshot.quorum
         if state is None or (replica := self._selected_replica()) is None:
             return offered
         if replica in state.voters:

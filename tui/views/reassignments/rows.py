@@ -44,11 +44,14 @@ class CopyRateTracker:
 
         `now` is the monotonic time in seconds. It is used for reassignments that have no `read_at`.
         """
-        earlier, self._samples, self._per_s = self._samples, {}, {}
+        earlier = self._samples
+        self._samples = {}
+        self._per_s = {}
         for move in seen:
             if move.copied_bytes is None:
                 continue
-            key, at = (move.topic, move.partition), now if move.read_at is None else move.read_at
+            key = (move.topic, move.partition)
+            at = now if move.read_at is None else move.read_at
             samples = self._samples[key] = earlier.get(key, deque())
             if samples and move.copied_bytes < samples[-1][1]:  # The replica was truncated, or started over.
                 samples.clear()

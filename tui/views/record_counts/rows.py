@@ -24,7 +24,8 @@ def count_columns(
 ) -> tuple[ColumnSpec, ...]:
     """Return a column for each field, sized for the first rows, and then the count and its share."""
     labels = [group_labels(group, counts) for group in counts.groups[:_MEASURED_ROWS]]
-    columns, names = [], {"records", "share"}
+    columns = []
+    names = {"records", "share"}
     for index, field in enumerate(fields):
         title = safe(field_title(field))
         width = min(_MAX_LABEL_WIDTH, max([len(title) + 2, *(len(row[index]) for row in labels)]))
@@ -42,7 +43,8 @@ class CountRows(NamedRows):
     """A row model that formats only the groups that are displayed. Bars are relative to the largest group."""
 
     def __init__(self, counts: RecordCounts, bar_width: int) -> None:
-        self.counts, self.bar_width = counts, bar_width
+        self.counts = counts
+        self.bar_width = bar_width
         self._largest = max((group.records for group in counts.groups), default=0)
 
     @property
@@ -50,14 +52,16 @@ class CountRows(NamedRows):
         return len(self.counts.groups)
 
     def row(self, index: int) -> Row:
-        counts, group = self.counts, self.counts.groups[index]
+        counts = self.counts
+        group = self.counts.groups[index]
         labels = (
             TextRun(safe(label), Tone.MUTED if isinstance(value, Absence) else Tone.NORMAL, value=cell)
             for value, label, cell in zip(
                 group.values, group_labels(group, counts), group_cells(group, counts), strict=True
             )
         )
-        share, bar = group.records / counts.total, share_bar(group.records / self._largest, self.bar_width)
+        share = group.records / counts.total
+        bar = share_bar(group.records / self._largest, self.bar_width)
         cells: tuple[Cell, ...] = (
             *labels,
             TextRun(f"{group.records:,}"),
@@ -69,7 +73,8 @@ class CountRows(NamedRows):
         """Return the values of the largest groups, because formatting all of them would take too long."""
         if not key.startswith("field-"):
             return ()
-        field, counts = int(key.removeprefix("field-")), self.counts
+        field = int(key.removeprefix("field-"))
+        counts = self.counts
         rows = (group_labels(group, counts) for group in counts.groups[:_MAX_COMPARED_GROUPS])
         names = {safe(row[field]) for row in rows if field < len(row)}
         if self.count > _MAX_COMPARED_GROUPS:

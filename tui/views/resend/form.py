@@ -115,7 +115,8 @@ class EditMarkingInput(LinesInput):
     def _edited_line_indexes(self) -> frozenset[int]:
         """Return the indexes of the lines that were not in the original text."""
         if (text := self.text) != self._edited_cache[0]:
-            unmatched, edited = self._original_lines.copy(), set()
+            unmatched = self._original_lines.copy()
+            edited = set()
             for index, content in enumerate(map(_strip_trailing_comma, text.split("\n"))):
                 unmatched[content] -= 1
                 if unmatched[content] < 0:
@@ -188,7 +189,8 @@ class ResendForm(FormScreen):
         """The confirmation message that says where the record was written."""
         self.wants_new = False
         """Whether the user left this form in order to produce a new record instead."""
-        record, settings = draft.original, state.settings
+        record = draft.original
+        settings = state.settings
         subject = f"{record.topic}-{record.partition} @ {record.offset:,}"
         # Masking rules may not cover another topic, so sending the record there could reveal masked data.
         may_move = not any(decoder.is_masked(record.topic, part, record.headers) for part in RecordPart)
@@ -239,7 +241,8 @@ class ResendForm(FormScreen):
             if row.spec.kind is FieldKind.LINES:
                 max_height = max(2, available // 5 if row.spec.key == "headers" else available)
                 height = min(row.spec.value.count("\n") + 2, max_height)
-                row.field.styles.height, available = height, available - height
+                row.field.styles.height = height
+                available = available - height
 
     def _original_lines(self) -> Iterator[Line]:
         """Yield the lines of the side panel: the original record, then any newer records with the same key."""
@@ -254,7 +257,8 @@ class ResendForm(FormScreen):
 
     async def _poll_newer_records(self) -> None:
         """Check for newer records with the same key while the form is open, resuming where the last check ended."""
-        known, last_checked = NewerRecords(0, (), is_all=False), self._draft.original
+        known = NewerRecords(0, (), is_all=False)
+        last_checked = self._draft.original
         while True:
             try:
                 known = known.merge(
@@ -280,7 +284,8 @@ class ResendForm(FormScreen):
 
     def _validation_errors(self, values: Mapping[str, str]) -> dict[str, str]:
         """Return an error message for each invalid field, including a topic or partition that does not exist."""
-        edited, snapshot = self._apply_edits(values), self._state.newest
+        edited = self._apply_edits(values)
+        snapshot = self._state.newest
         errors = {name: safe(message) for name, message in edited.faults.items()}
         topic = snapshot.topics.get(edited.topic)
         partition = None if edited.record is None else edited.record.partition
@@ -296,7 +301,9 @@ class ResendForm(FormScreen):
         """Return lines that describe the edits, the consumers of the target topic, and newer records with the
         same key.
         """
-        edited, state, original = self._apply_edits(values), self._state, self._draft.original
+        edited = self._apply_edits(values)
+        state = self._state
+        original = self._draft.original
         readers = run_steps_sync(self._consumers.update(state.cluster_state.groups, state.problems))
         groups = [reader.name for reader in readers.for_topic(edited.topic)]
         lines = [
@@ -330,7 +337,8 @@ class ResendForm(FormScreen):
 
     async def _produce_record(self, values: Mapping[str, str]) -> FormOutcome:
         """Produce the edited record, and return success or the error to show in the form."""
-        edited, original = self._apply_edits(values), self._draft.original
+        edited = self._apply_edits(values)
+        original = self._draft.original
         assert edited.record is not None
         origin = f"the console, again from {original.topic}-{original.partition} at offset {original.offset}"
         change = Produce(edited.topic, SingleRecord(edited.record), origin=origin)

@@ -21,7 +21,8 @@ NO_RECORD: Final = "No record is selected. To produce a new record, type :produc
 
 async def send_again(app: DialogHost, chosen: Selection) -> None:
     """Open the resend form for the selected record, and report where the new record was written."""
-    selected, settings = chosen.resource_as(SelectedRecord), app.state.settings
+    selected = chosen.resource_as(SelectedRecord)
+    settings = app.state.settings
     if selected is None:
         app.refuse(NO_RECORD)
         return
@@ -34,7 +35,8 @@ async def send_again(app: DialogHost, chosen: Selection) -> None:
     except AdapterError as error:
         app.refuse(str(error))
         return
-    url, decoder = settings.schema_registry, create_decoder(settings, lambda: None, samples=selected.samples)
+    url = settings.schema_registry
+    decoder = create_decoder(settings, lambda: None, samples=selected.samples)
     registry = RegistryClient(url, PREFETCH_TIMEOUT_S, settings.via, settings.registry_trust) if url else None
     form = ResendForm(app.state, await create_resend_draft(record, decoder, registry), decoder)
     if await app.push_screen_wait(form) is not None:

@@ -25,7 +25,9 @@ def difference_lines(draft: ResendDraft, edited: EditResult) -> Iterator[Line]:
             yield (TextRun(safe(f"The {name} is sent unchanged: {part.note}."), Tone.MUTED),)
     if edited.record is None:
         return
-    changes, old, new = edited.differences, draft.original, edited.record
+    changes = edited.differences
+    old = draft.original
+    new = edited.record
     if not changes:
         yield (TextRun("The same key, value and headers, with a new timestamp.", Tone.MUTED),)
     for change in changes[:_MAX_DIFFERENCES]:
@@ -47,7 +49,8 @@ def consumer_warning_lines(
 
     `groups` are the groups that are known to consume the target topic.
     """
-    record, topic = draft.original, safe(edited.topic)
+    record = draft.original
+    topic = safe(edited.topic)
     others = "" if is_complete else " Other groups may be affected too."
     if groups:
         names = safe(first_few(groups, _MAX_GROUP_NAMES))

@@ -62,7 +62,8 @@ def detail_lines(explanation: Explanation, command: str | None, width: int) -> I
     ):
         if text is None:
             continue
-        room, indent = max(20, width - _LABEL_WIDTH - 1), " " * (_LABEL_WIDTH + 1)
+        room = max(20, width - _LABEL_WIDTH - 1)
+        indent = " " * (_LABEL_WIDTH + 1)
         if label == "Command":
             first, *rest = wrap_command(safe(text), room, indent)
             yield TextRun(f" {label:<{_LABEL_WIDTH}}", Tone.TITLE), TextRun(first.removeprefix(indent), tone)

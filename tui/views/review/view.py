@@ -128,7 +128,8 @@ class ReviewView(DetailedTableView):
 
     def build(self) -> Steps[RowModel]:
         """Incrementally build a row for each finding whose topic still exists, followed by the unchecked topics."""
-        review, topics = self.reader.value, self.state.snapshot.topics
+        review = self.reader.value
+        topics = self.state.snapshot.topics
         if review is None or (key := (review, len(topics))) == self._model_key:
             return self._model
         listed: dict[Hashable, Finding] = {}
@@ -142,14 +143,18 @@ class ReviewView(DetailedTableView):
                 yield
                 pace.restart()
         findings = tuple(finding for finding in listed.values() if finding.kind is not FindingKind.UNKNOWN)
-        self._listed, self._totals = listed, describe_totals(review, findings)
-        self._model, self._model_key = TupleModel(built), key
+        self._totals = describe_totals(review, findings)
+        self._listed = listed
+        self._model = TupleModel(built)
+        self._model_key = key
         return self._model
 
     def details(self) -> Steps[Sequence[Line]]:
         """Return the evidence and the fix of the selected finding."""
         yield from ()
-        finding, review, width = self._selected, self.reader.value, self.size.width - _SCROLLBAR_WIDTH
+        finding = self._selected
+        review = self.reader.value
+        width = self.size.width - _SCROLLBAR_WIDTH
         if finding is None or review is None:
             return ()
         explanation = explain(finding, review)
@@ -159,7 +164,8 @@ class ReviewView(DetailedTableView):
 
     def clipboard_text(self) -> str | None:
         """Return the selected finding's command, or its fix if it has no command."""
-        finding, review = self._selected, self.reader.value
+        finding = self._selected
+        review = self.reader.value
         if finding is None or review is None:
             return None
         explanation = explain(finding, review)
@@ -169,7 +175,8 @@ class ReviewView(DetailedTableView):
 
     def title(self) -> Line:
         """Return the title with the totals of the last review, or with the progress of the next."""
-        title, review = TextRun("Review", Tone.TITLE), self.reader.value
+        title = TextRun("Review", Tone.TITLE)
+        review = self.reader.value
         if review is None or not self._totals:
             return (title,)
         if (progress := self._progress) is not None:
@@ -183,7 +190,8 @@ class ReviewView(DetailedTableView):
 
     def remarks(self) -> Sequence[Line]:
         """Return the title-line notes, including the review's age and any idle time other than the default."""
-        age_s, review = self.reader.age_s() or 0.0, self.reader.value
+        age_s = self.reader.age_s() or 0.0
+        review = self.reader.value
         notes = [f"{age(age_s)} ago"] if age_s >= _MIN_SHOWN_AGE_S else []
         if review is not None and review.idle_ms != DEFAULT_IDLE_MS:
             notes.append(f"idle: {duration_ms(review.idle_ms)}")
@@ -229,7 +237,9 @@ class ReviewView(DetailedTableView):
 
     def selection_for_command(self, command: str) -> Selection:
         """Return the selection. The config form starts at the config that the fix changes, or at the retention."""
-        selection, finding, review = self.current_selection(), self._selected, self.reader.value
+        selection = self.current_selection()
+        finding = self._selected
+        review = self.reader.value
         if command != "edit-config" or finding is None or review is None:
             return selection
         key = "retention.ms" if selection.is_marked else explain(finding, review).config_key

@@ -104,7 +104,8 @@ def _replication_advice(snapshot: ClusterSnapshot, move_key: str, reason: Unsafe
     topics = [topic for name, _ in reason.by_topic if (topic := snapshot.topics.get(name)) is not None]
     if reason.kind not in _IMPACT_LABELS or not topics:
         return None
-    factor, is_offline = max(map(safe_replication_factor, topics)), reason.kind is ReasonKind.OFFLINE
+    factor = max(map(safe_replication_factor, topics))
+    is_offline = reason.kind is ReasonKind.OFFLINE
     if factor > len(snapshot.brokers):
         both = "add a replica and " if is_offline else ""
         return f"to avoid downtime, {both}lower min.insync.replicas below the replica count"

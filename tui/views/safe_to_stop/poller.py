@@ -88,7 +88,9 @@ class StopVerdictPoller:
 
     def reset(self) -> None:
         """Discard the confirmed verdicts and the state of the checks, which are too old to trust, and start again."""
-        self._checks, self._probes, self._began_at = {}, None, self._state.now()
+        self._began_at = self._state.now()
+        self._checks = {}
+        self._probes = None
         self._broker_reader.value = None
         self._snapshot_reader.invalidate()
         self._broker_reader.invalidate()
@@ -130,7 +132,8 @@ class StopVerdictPoller:
 
         They are marked as confirmed only if the last broker query succeeded and is recent.
         """
-        result, confirmed = self._snapshot_reader.value, self._broker_reader.value
+        result = self._snapshot_reader.value
+        confirmed = self._broker_reader.value
         is_stale = (self._broker_reader.age_s() or 0.0) > MAX_CHECK_AGE_S
         if result is None or confirmed is None or self._broker_reader.error is not None or is_stale:
             return result
@@ -149,7 +152,9 @@ class StopVerdictPoller:
 
     async def _evaluate_current_snapshot(self, cluster: LiveCluster) -> StopPollResult:
         """Compute provisional verdicts from the current snapshot, or reuse them, and attach a fresh quorum state."""
-        snapshot, marks, result = cluster.pictures.snapshot(), self._marks, self._snapshot_reader.value
+        snapshot = cluster.pictures.snapshot()
+        marks = self._marks
+        result = self._snapshot_reader.value
         inputs = (snapshot, marks)
         if result is None or self._evaluated_for != inputs:
             result = await asyncio.to_thread(_evaluate_snapshot, snapshot, marks, cluster.target.limits)
@@ -160,7 +165,8 @@ class StopVerdictPoller:
 
     async def _query_brokers(self, cluster: LiveCluster) -> StopVerdicts:
         """Poll the brokers once, and return verdicts for each node and for the marked nodes together."""
-        combined_nodes, existing = _combined_nodes(self._marks), self._checks
+        combined_nodes = _combined_nodes(self._marks)
+        existing = self._checks
         node_sets = (None, combined_nodes) if combined_nodes else (None,)
         self._checks = {
             nodes: existing.get(nodes) or self._create_check(cluster, nodes) for nodes in node_sets
@@ -174,7 +180,8 @@ class StopVerdictPoller:
 
     def _create_check(self, cluster: LiveCluster, nodes: frozenset[int] | None) -> StopCheck:
         """Create a stop check for a set of nodes together, or for each node on its own if `nodes` is None."""
-        snapshot, timeout_s = cluster.pictures.snapshot, cluster.target.timeout_s
+        snapshot = cluster.pictures.snapshot
+        timeout_s = cluster.target.timeout_s
         self._probes = self._probes or StopProbes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
         return StopCheck(
             cluster.pool,

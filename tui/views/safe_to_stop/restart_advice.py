@@ -129,7 +129,8 @@ def node_label(turn: NodeRestart) -> str:
 
 def _describe_wait(turn: NodeRestart, keys: Mapping[str, str], now: float) -> str:
     """Explain why the restart is waiting for a node: it is down, catching up or has not regained leadership."""
-    node, name = turn.node, node_label(turn).capitalize()
+    node = turn.node
+    name = node_label(turn).capitalize()
     if turn.stage is RestartStage.AWAY and node.is_only_silent:
         return f"{name} is not responding. Do not stop another node until it responds."
     if turn.stage is RestartStage.AWAY:

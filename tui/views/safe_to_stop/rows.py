@@ -105,7 +105,8 @@ def _node_row(
     verdict: StopVerdict, result: StopPollResult, label: str, stage: TextRun, *, is_marked: bool
 ) -> Row:
     """Return a node's row with its verdict, the impact of stopping it and its restart stage."""
-    broker, tone = result.snapshot.broker(verdict.id), VERDICT_TONES[label]
+    broker = result.snapshot.broker(verdict.id)
+    tone = VERDICT_TONES[label]
     cells = {
         "node": TextRun(
             f"{verdict.id} {CONTROLLER_SYMBOL if verdict.is_active else ''}".rstrip(), value=verdict.id
@@ -127,7 +128,8 @@ def _node_row(
 
 def _impact_cells(verdict: StopVerdict) -> dict[str, TextRun]:
     """Return the OFFLINE, UNDER MIN ISR, AT MIN ISR and LEADERS cells, with `?` for counts that are unknown."""
-    unknown, leaders = TextRun("?", Tone.WARN), _count_cell(verdict.leaders, Tone.NORMAL)
+    unknown = TextRun("?", Tone.WARN)
+    leaders = _count_cell(verdict.leaders, Tone.NORMAL)
     if any(reason.unseen in (MissingEvidence.TOPICS, MissingEvidence.REPLICAS) for reason in verdict.blocks):
         return {"down": unknown, "refuses": unknown, "edge": unknown, "leaders": leaders}
     is_known = all(

@@ -170,7 +170,8 @@ class SafeToStopView(DetailedTableView):
         if not self.state.settings.is_for_visitor:
             keys["elect"] = self.state.key("elect")
         problems = self.state.problems.by_key
-        result, next_turn = self._poller.value, self._displayed_restart.next
+        result = self._poller.value
+        next_turn = self._displayed_restart.next
         verdict = (
             None
             if result is None or next_turn is None
@@ -186,7 +187,8 @@ class SafeToStopView(DetailedTableView):
     def build(self) -> Steps[RowModel]:
         """Build a row for each node from the latest verdicts."""
         yield from ()
-        result, self._displayed_restart = self._poller.value, self._restart
+        result = self._poller.value
+        self._displayed_restart = self._restart
         if result is None:
             return TupleModel(())
         return TupleModel(rows.rows(result, self._restart, self.state.now(), self.marks))
@@ -202,22 +204,24 @@ class SafeToStopView(DetailedTableView):
     def details(self) -> Steps[Sequence[Line]]:
         """Build the explanation and the affected partitions for the marked nodes, or else for the selected node."""
         yield from ()
-        result, selected, width = self._poller.value, self._selected_verdict, self.size.width
+        result = self._poller.value
+        selected = self._selected_verdict
+        width = self.size.width
         if result is None or selected is None:
             return ()
-        together, restart = result.verdicts.together, self._displayed_restart
+        together = result.verdicts.together
+        restart = self._displayed_restart
         if together is not None and result.verdicts.marks == self._marked_nodes:
             is_held = restart.should_hold(self._marked_nodes)
             label = rows.verdict_label(together, is_sure=result.is_sure_together, is_held=is_held)
-            verdict, lines = together, tuple(details.combined_verdict_lines(together, label, result, width))
+            verdict = together
+            lines = tuple(details.combined_verdict_lines(together, label, result, width))
         else:
             label = rows.verdict_label(
                 selected, is_sure=result.is_sure, is_held=restart.should_hold({selected.id})
             )
-            verdict, lines = (
-                selected,
-                tuple(details.node_verdict_lines(selected, label, result, self.state.key("move"), width)),
-            )
+            verdict = selected
+            lines = tuple(details.node_verdict_lines(selected, label, result, self.state.key("move"), width))
         return (
             *lines,
             *details.affected_partition_lines(
@@ -228,7 +232,8 @@ class SafeToStopView(DetailedTableView):
     @property
     def _selected_verdict(self) -> StopVerdict | None:
         """Return the verdict for the node under the cursor, or None if there is none."""
-        key, result = self.table.cursor_key, self._poller.value
+        key = self.table.cursor_key
+        result = self._poller.value
         return result.verdicts.each.verdict_for(key) if result is not None and isinstance(key, int) else None
 
     @property

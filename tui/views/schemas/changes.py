@@ -37,7 +37,8 @@ async def delete_schema(app: DialogHost, chosen: Selection) -> None:
     """Open the form that deletes the selected subject or one of its versions."""
     registry, subject = _registry_and_subject(app, chosen)
     fixed_values = {"registry": registry, "subject": subject}
-    title, each = f"Delete {_subjects_text(chosen)}", [one.values for one in chosen.marked]
+    title = f"Delete {_subjects_text(chosen)}"
+    each = [one.values for one in chosen.marked]
     await show_change_form(app, DeleteSchemaOperation(), fixed_values, title, each=each)
 
 
@@ -49,7 +50,8 @@ def _subjects_text(chosen: Selection) -> str:
 
 def _registry_and_subject(app: DialogHost, chosen: Selection) -> tuple[SubjectRegistry, str]:
     """Return a registry client and the selected subject's name. Raises `ConfigError` if either is missing."""
-    settings, subject = app.state.settings, chosen.resource_as(SelectedSubject)
+    settings = app.state.settings
+    subject = chosen.resource_as(SelectedSubject)
     if settings.schema_registry is None or subject is None:
         raise ConfigError(NO_SUBJECT_MESSAGE)
     registry = SubjectRegistry(settings.schema_registry, TIMEOUT_S, settings.via, settings.registry_trust)

@@ -169,7 +169,8 @@ class SchemasView(DetailedTableView):
     def details(self) -> Steps[Sequence[Line]]:
         """Return the lines that show the selected schema version, or a placeholder until it has loaded."""
         yield from ()
-        cache, selected = self._cache, self._selected_subject
+        cache = self._cache
+        selected = self._selected_subject
         if cache is None or selected is None:
             return ()
         width = self.size.width - 1  # Leave one column for the scrollbar.
@@ -198,7 +199,8 @@ class SchemasView(DetailedTableView):
 
         If several subjects contain the schema, prefer the one that is named after the record's topic.
         """
-        pending, cache = self._pending_schema, self._cache
+        pending = self._pending_schema
+        cache = self._cache
         if pending is None or cache is None or cache.names is None:
             return
         schema, topic = pending
@@ -214,7 +216,8 @@ class SchemasView(DetailedTableView):
             (version for version in versions if subject_topic(version.subject) == topic), versions[0]
         )
         if self.table.move_to_key(found.subject):
-            self._version, self._pending_schema = found, None
+            self._version = found
+            self._pending_schema = None
 
     # Moving the focus to the schema for scrolling, and back to the table
 

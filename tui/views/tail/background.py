@@ -29,7 +29,8 @@ class TailSummary:
     """A title and the newest records of a tail, taken from that tail's buffer."""
 
     def __init__(self, state: ConsoleState, run: TailRun) -> None:
-        self._state, self.run = state, run
+        self._state = state
+        self.run = run
         # The decoder of the Records screen changes its formats with the topic.
         self._decoder = create_decoder(state.settings, self._discard_formatter, run.spec.formats)
         self._formatter: tail_lines.TailLineFormatter | None = None
@@ -46,13 +47,15 @@ class TailSummary:
 
     def title(self, keys: Mapping[str, str], width: int) -> Line:
         """Format what is tailed, how many records matched, the tail's state, and `keys`, which labels commands."""
-        run, snapshot = self.run, self.run.newest
+        run = self.run
+        snapshot = self.run.newest
         wanted = cut_middle(safe(tail_lines.format_filter(snapshot, run.spec.filter.text)), width // 3)
         is_masked = any(self._decoder.is_masked(run.spec.topic, part) for part in RecordPart)
         matched = "" if snapshot is None else f"{number(snapshot.counts.matched)} matched"
         state = tail_lines.state_remark(snapshot, is_following=True, newer=0, key="")
         room = width - text_width(wanted) - cell_width(state) - _TITLE_GAPS
-        topic, hints = safe(run.spec.topic), self._key_hints(keys)
+        topic = safe(run.spec.topic)
+        hints = self._key_hints(keys)
         if text_width(topic) + cell_width(hints) > room:
             hints = self._key_hints({"pin-tail": keys["pin-tail"]})
         name = short_name(run.spec.topic, (), max(_MIN_NAME_WIDTH, room - cell_width(hints)), cut_start)
@@ -74,7 +77,8 @@ class TailSummary:
         warnings = tuple(note for note in notes if note[0].tone is Tone.WARN)[:1]
         if snapshot is None:
             return warnings
-        window, self._decoder.samples = snapshot.window, snapshot.samples
+        window = snapshot.window
+        self._decoder.samples = snapshot.samples
         records = window.between(window.end - (rows - len(warnings)), window.end)
         if not records:
             opening = self._state.key("tail") if can_open else f"{self._state.key('tail-here')} on the topic"
@@ -87,7 +91,8 @@ class TailSummary:
 
     def _formatter_for(self, snapshot: TailSnapshot, width: int) -> tail_lines.TailLineFormatter:
         """Return a formatter that is kept between updates, so that the columns do not jump."""
-        times, now = self._state.times, self._state.now()
+        times = self._state.times
+        now = self._state.now()
         if self._formatter is None or not self._formatter.is_valid_for(times, width, now):
             kind = (
                 SearchLineFormatter if is_multi_topic(snapshot.spec.topic) else tail_lines.TailLineFormatter

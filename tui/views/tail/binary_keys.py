@@ -59,7 +59,9 @@ class SharedKeyParts:
 
 def _without_shared(pieces: list[str], shared: int, width: int) -> list[str]:
     """Drop the first pieces until the rest fits in `width` cells, but no more than `shared` characters."""
-    excess, first, dropped = text_width("".join(pieces)) - width, 0, 0
+    excess = text_width("".join(pieces)) - width
+    first = 0
+    dropped = 0
     while dropped < excess and first < len(pieces) and dropped + len(pieces[first]) <= shared:
         dropped += len(pieces[first])
         first += 1

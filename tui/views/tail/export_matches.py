@@ -39,7 +39,8 @@ class _RecordWriter:
     """A writer of records as CSV or JSON Lines."""
 
     def __init__(self, file: TextIO, decoder: Decoder, *, as_csv: bool) -> None:
-        self.decoder, self.count = decoder, 0
+        self.decoder = decoder
+        self.count = 0
         self.older = 0
         """The number of written records that are older than the start time."""
         self._file = file

@@ -148,10 +148,8 @@ class TailLineFormatter:
 
     def _fit_columns(self, records: Sequence[Record]) -> None:
         """Choose the JSON columns from the records, or only widen them once the choice is final."""
-        contents, available = (
-            [self.json_fields(record) for record in records],
-            self.width - self._value_column_start,
-        )
+        contents = [self.json_fields(record) for record in records]
+        available = self.width - self._value_column_start
         # A short screen never shows enough records to settle the choice.
         if self.columns and self._judged >= min(_SETTLED_SAMPLE_SIZE, len(records)):
             self.columns = self.columns.widened(
@@ -228,7 +226,8 @@ class TailLineFormatter:
             return UNKNOWN
         seconds = record.timestamp / 1000
         try:
-            record_time, today = self.times.to_datetime(seconds), self.times.to_datetime(self.now)
+            record_time = self.times.to_datetime(seconds)
+            today = self.times.to_datetime(self.now)
         except (ValueError, OverflowError, OSError):
             return UNKNOWN
         if record_time.date() == today.date():
@@ -242,7 +241,8 @@ class TailLineFormatter:
         decoded = self.decode_key(record)
         if decoded.form is TextForm.NULL:
             return TextRun(fit(ABSENT, self.key_width), Tone.MUTED)
-        text, most = decoded.text, max(self.key_width, self.max_key_width)
+        text = decoded.text
+        most = max(self.key_width, self.max_key_width)
         if text.startswith(LEADING_ZEROS):
             return TextRun(fit(self._shared_parts.shorten(text, self.key_width), self.key_width), Tone.ACCENT)
         # Field names are the same in every row, so the values get the space.
@@ -339,7 +339,8 @@ def format_filter(snapshot: TailSnapshot | None, text: str) -> str:
 
 def _describe_partitions(snapshot: TailSnapshot) -> Sequence[TextRun]:
     """Describe which of the topic's partitions are being read, and why."""
-    total, read = len(snapshot.places), snapshot.partitions_read
+    total = len(snapshot.places)
+    read = snapshot.partitions_read
     evidence = snapshot.evidence
     if not total:
         return ()
@@ -406,7 +407,8 @@ def _count_segments(
     """Build the status line segments: a summary such as `97 records: last 20 per partition, then live`, and any
     warnings.
     """
-    counts, is_filtered = snapshot.counts, not snapshot.spec.filter.matches_all
+    counts = snapshot.counts
+    is_filtered = not snapshot.spec.filter.matches_all
     summary = f"{format_count(counts.seen)} {plural(counts.seen, 'record')}"
     if is_filtered:
         summary = f"{format_count(counts.matched)} of {summary}"

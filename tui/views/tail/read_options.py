@@ -77,7 +77,8 @@ def with_filter(spec: TailSpec, wanted: Filter) -> TailSpec:
         if is_multi_topic(spec.topic)
         else LastRecords(INITIAL_OFFSETS_BACK)
     )
-    updated, start = replace(spec, filter=wanted), default_start(wanted, spec.topic)
+    updated = replace(spec, filter=wanted)
+    start = default_start(wanted, spec.topic)
     return updated.beginning_at(start) if spec.start == default != start else updated
 
 

@@ -42,7 +42,8 @@ class RecordList:
     @property
     def cursor_record(self) -> Record | None:
         """Return the record under the cursor, or None if there is none."""
-        shown, number = self._lines.shown, self._lines.cursor
+        shown = self._lines.shown
+        number = self._lines.cursor
         if number is None or not isinstance(shown, RecordLines):
             return None
         return shown.window.get(number)
@@ -59,7 +60,8 @@ class RecordList:
     @property
     def has_newer(self) -> bool:
         """Return whether the list is following and has moved past the record in the record pane."""
-        current, shown = self.cursor_record if self._lines.is_following else None, self.in_full
+        current = self.cursor_record if self._lines.is_following else None
+        shown = self.in_full
         return current is not None and (shown is None or record_identity(current) != record_identity(shown))
 
     @property
@@ -75,9 +77,12 @@ class RecordList:
 
     def update_record_pane(self) -> None:
         """Show the record under the cursor in the record pane. While following, that is the newest record."""
-        record, shown = self.cursor_record, self._lines.shown
+        record = self.cursor_record
+        shown = self._lines.shown
         window = shown.window if isinstance(shown, RecordLines) else EMPTY_WINDOW
-        self.in_full, self._pane_number, state = record, self._lines.cursor, self._state
+        self.in_full = record
+        self._pane_number = self._lines.cursor
+        state = self._state
         position = format_position((self._lines.cursor or 0) - window.first + 1, len(window))
         # The list grows faster than the position is redrawn.
         position = "" if self._lines.is_following else position
@@ -104,14 +109,16 @@ class RecordList:
     @property
     def is_outdated(self) -> bool:
         """Return whether the lines must be formatted again because the width, time settings or date changed."""
-        formatter, state = self.formatter, self._state
+        formatter = self.formatter
+        state = self._state
         return formatter is not None and not formatter.is_valid_for(
             state.times, self._panes.line_width, state.now()
         )
 
     def show(self, view: TailSnapshot) -> None:
         """Show the records of a tail snapshot, reusing the formatted lines if the filter and layout are unchanged."""
-        window, lines = view.window, self._lines
+        window = view.window
+        lines = self._lines
         formatter = self.formatter or self._reset_formatter()
         layout = formatter.layout if self._decoder.samples == view.samples else None
         self._decoder.samples = view.samples

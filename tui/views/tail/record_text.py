@@ -353,7 +353,8 @@ def _hard_wrap(line: Line, width: int) -> Sequence[Line]:
         return (line,)
     if len(line) > 1:
         return _hard_wrap_runs(line, width)
-    rest, tone = line[0].text, line[0].tone
+    rest = line[0].text
+    tone = line[0].tone
     pieces: list[Line] = []
     if rest.isascii():
         return [(TextRun(rest[start : start + width], tone),) for start in range(0, len(rest), width)]
@@ -374,7 +375,8 @@ def _hard_wrap_runs(line: Line, width: int) -> Sequence[Line]:
             piece = head(rest, remaining) or rest[: int(remaining == width)]
             pieces[-1].append(TextRun(piece, run.tone))
             pieces.append([])
-            rest, remaining = rest[len(piece) :], width
+            rest = rest[len(piece) :]
+            remaining = width
         pieces[-1].append(TextRun(rest, run.tone))
         remaining -= text_width(rest)
     return [tuple(piece) for piece in pieces]

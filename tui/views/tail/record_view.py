@@ -178,7 +178,8 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
 
     async def _draw_full_value(self) -> None:
         """Format the record in a thread and show it, unless the record or the display options changed meanwhile."""
-        record, options = self.record, self._display_options
+        record = self.record
+        options = self._display_options
         await self._decoder.prepare([record])  # Schemas cannot be fetched from the thread.
         lines = await asyncio.to_thread(
             record_lines, record, options, explain_partition(record, self._snapshot)

@@ -21,7 +21,9 @@ class ConsoleTails:
     """The owner of at most two readers, which divide one rate limit. `on_stop` reports a stop from another screen."""
 
     def __init__(self, state: ConsoleState, records: View, on_stop: Callable[[], None]) -> None:
-        self._state, self._records, self._on_stop = state, records, on_stop
+        self._state = state
+        self._records = records
+        self._on_stop = on_stop
         self.current: TailRun | None = None
         """The reader of the Records screen."""
         self._pin: TailSummary | None = None
@@ -99,8 +101,10 @@ class ConsoleTails:
     def run_command(self, name: str) -> str:
         """Pin, unpin or stop a tail, and return a confirmation. Of two tails, the visible pin is stopped first."""
         assert self.current is not None
-        first, would_unpin = self.runs[0], self._would_unpin
-        topic, self._pin = safe(first.spec.topic), None
+        first = self.runs[0]
+        would_unpin = self._would_unpin
+        topic = safe(first.spec.topic)
+        self._pin = None
         if first is not self.current:
             first.stop()
         if name == "stop-reading":

@@ -46,7 +46,8 @@ def open_trace_form(view: Widget, state: ConsoleState, decoder: Decoder, record:
     def start_search(values: dict[str, str] | None) -> None:
         """Navigate to the search, unless the form was cancelled."""
         if values is not None:
-            topics, start = _topic_patterns(values), values["start"].strip()
+            topics = _topic_patterns(values)
+            start = values["start"].strip()
             view.post_message(Navigate(Location(ScreenName.TAIL, topics, filters[values["what"]], start)))
 
     view.app.push_screen(TraceForm(state, record, tuple(filters)), start_search)

@@ -209,7 +209,8 @@ class TailView(View):
 
     def _open_location(self, location: Location) -> None:
         """Clear the list and start a tail with the topics, filter and start position in `location`."""
-        topic, spec = str(location.subject), location.tail
+        topic = str(location.subject)
+        spec = location.tail
         if spec is None:
             record_filter = self._parse_filter(location.aspect or "", topic) or MATCH_ALL
             start = (
@@ -219,8 +220,12 @@ class TailView(View):
         self._show_tail(location, spec, FilterStack().add(spec.filter), bool(location.start))
 
     def _show_tail(self, location: Location, spec: TailSpec, filters: FilterStack, has_start: bool) -> None:
-        self._topic, self._filters, self._has_chosen_start = spec.topic, filters, has_start
-        self._start_location, self._is_changed_since, self._filter_draft = location, False, ""
+        self._topic = spec.topic
+        self._filters = filters
+        self._has_chosen_start = has_start
+        self._start_location = location
+        self._is_changed_since = False
+        self._filter_draft = ""
         self._linked_start = location.start
         self.decoder.formats = spec.formats
         self._list.reset(is_search=is_multi_topic(spec.topic))
@@ -233,7 +238,8 @@ class TailView(View):
 
     def _start_tail(self, spec: TailSpec, *, is_restart: bool = False) -> None:
         """Replace the screen's tail with one for `spec`. A pinned tail continues, unless this restarts it."""
-        self.away, self._restarts_when_shown = None, False
+        self.away = None
+        self._restarts_when_shown = False
         self._tail = self._list.revision = self._list.in_full = None
         self._awaits_cluster = self.state.snapshot.is_unanswered
         self.lines.empty_text = "Reading…"
@@ -287,7 +293,8 @@ class TailView(View):
         if snapshot is not None:
             self._tail = snapshot
             if run is not None and run.is_reading:  # A new filter can restart the tail.
-                self.away, self._restarts_when_shown = None, False
+                self.away = None
+                self._restarts_when_shown = False
             if snapshot.filter_revision != self._list.revision:
                 self._list.in_full = None
             self._list.show(snapshot)
@@ -301,7 +308,8 @@ class TailView(View):
 
     def _update_footer(self) -> None:
         """Update the record counts, the formats and the status notes below the list."""
-        snapshot, run = self._tail, self._run
+        snapshot = self._tail
+        run = self._run
         key = self.state.key("from")
         formats = format_labels(EMPTY_WINDOW if snapshot is None else snapshot.window, self.decoder)
         if self.state.player is not None:
@@ -357,7 +365,8 @@ class TailView(View):
 
     def _retry_once_connected(self) -> None:
         """Restart a tail that could not look up its topics while the cluster was unreachable."""
-        cluster, tail = self.state.snapshot, self._tail
+        cluster = self.state.snapshot
+        tail = self._tail
         if tail is not None and any(topic.places for topic in (tail, *tail.topics)):
             return
         if cluster.is_unanswered or (self._has_failed and not cluster.brokers_loaded):
@@ -368,7 +377,8 @@ class TailView(View):
     def _follow_playback(self) -> None:
         """Read again after the demo has gone back in time, because the list would show its future."""
         if self.state.player is not None and self._run is not None:
-            before, self._played_to = self._played_to, self.state.player.playing.at
+            before = self._played_to
+            self._played_to = self.state.player.playing.at
             if self._played_to < before:
                 for run in self._tails.runs:
                     run.update_spec(run.spec.beginning_at(run.spec.start))
@@ -526,7 +536,8 @@ class TailView(View):
             except ValueError as error:
                 raise CommandError(str(error)) from None
             self.lines.follow()
-            self.away, self._has_chosen_start = None, True
+            self.away = None
+            self._has_chosen_start = True
             self._linked_start = argument
             self._change_tail(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
@@ -553,7 +564,8 @@ class TailView(View):
 
     def _toggle_following(self) -> None:
         """Toggle following new records, or resume a tail that was stopped in the background."""
-        snapshot, run = self._tail, self._run
+        snapshot = self._tail
+        run = self._run
         if self.away is not None and snapshot is not None and run is not None:
             start = run.spec.start if run.spec.query.latest_per_key else resume_position(snapshot)
             self._start_tail(replace(run.spec, start=start), is_restart=True)
@@ -642,8 +654,10 @@ class TailView(View):
     def _apply_filters(self, filters: FilterStack, draft: str = "") -> None:
         self._filter_draft = draft
         if filters.label != self._filters.label and self._run is not None:
-            self._filters, self._is_changed_since = filters, True
-            spec, wanted = self._run.spec, filters.combined
+            self._filters = filters
+            self._is_changed_since = True
+            spec = self._run.spec
+            wanted = filters.combined
             self._change_tail(
                 with_filter(spec, wanted) if spec.query.is_plain else replace(spec, filter=wanted)
             )
@@ -666,7 +680,8 @@ class TailView(View):
     def _open_record(self, event: TailLines.Opened) -> None:
         """Stop following and open the selected record's page."""
         event.stop()
-        record, run = self._selected_record(), self._run
+        record = self._selected_record()
+        run = self._run
         if record is not None and run is not None:
             self._list.stop_following(self._tail)
             self.app.push_screen(

@@ -36,7 +36,8 @@ _NO_COORDINATOR: Final = -1
 
 def row(name: str, topic: str, view: GroupsSnapshot, topics: TopicMap | None = None) -> Row:
     """Build the row for a group's state and lag on one topic, keyed by group name."""
-    group, detail = view.by_name.get(name), view.details.get(name)
+    group = view.by_name.get(name)
+    detail = view.details.get(name)
     topic_detail = None if detail is None else _restrict_to_topic(detail, topic)
     listing = group or GroupListing(name, _NO_COORDINATOR, None, "", None)
     offline = offline_in(topic_detail, topics)

@@ -45,7 +45,8 @@ class HistorySearch:
         """Find the newest `MAX_ENTRIES` entries, newest first. Event groups overlap in time, so their entries
         interleave.
         """
-        cached, self._cache = self._cache, {}
+        cached = self._cache
+        self._cache = {}
         found: list[tuple[float, int, int, EventGroup]] = []
         oldest = -inf
         for count, group in enumerate(sorted(view.stories, key=attrgetter("last_at"), reverse=True)):

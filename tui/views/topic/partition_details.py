@@ -42,7 +42,8 @@ class PartitionDetails:
         self, topic: Topic, index: int, top_key: Line, width: int, height: int
     ) -> Steps[Sequence[Line]]:
         """Build at most `height` lines, most important first."""
-        state, partition = self._state, partition_at(topic.table, index)
+        state = self._state
+        partition = partition_at(topic.table, index)
         name = TextRun(short_partition(topic.name, index, (topic.name,), width // 2), Tone.TITLE)
         replicas = [run for broker in partition.replicas for run in _replica(state, partition, broker)]
         lines = [
@@ -100,7 +101,8 @@ def _describe_traffic(rates: RatesSnapshot, topic: str, index: int) -> str:
 
 def _replica(state: ConsoleState, partition: Partition, broker_id: int) -> Iterator[TextRun]:
     """Yield a replica's broker, rack and state, and a gap. Kafka can keep a dead broker in the ISR."""
-    snapshot, problems = state.snapshot, state.problems.problems
+    snapshot = state.snapshot
+    problems = state.problems.problems
     broker = snapshot.broker(broker_id)
     yield TextRun(f"{broker_id} ", Tone.TITLE)
     if broker is not None and broker.rack:

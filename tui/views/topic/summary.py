@@ -69,7 +69,8 @@ def _retention_labels(topic: Topic) -> Iterator[str]:
 
 def _throughput_line(topic: Topic, renderer: RateRenderer) -> Line:
     """Format a topic's throughput, as in `3.9k msg/s ▅▅▅▆▆   1.2 MB/s est.   152 bytes per record`."""
-    rates, width = renderer.rates, renderer.spark_width
+    rates = renderer.rates
+    width = renderer.spark_width
     per_s = rates.with_lower_bounds.per_s(topic.name)
     parts = [format_byte_rate(rates.with_lower_bounds.bytes_per_s(topic.name))]
     record_bytes = rates.record_bytes(topic.name)

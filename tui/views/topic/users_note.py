@@ -65,6 +65,7 @@ class UsersNote:
         # Imported on the feed's thread, so that the screen does not wait.
         from ktui.adapters.topic_users.quick import find_topic_users
 
-        topic, snapshot = self._topic, self._state.snapshot
+        topic = self._topic
+        snapshot = self._state.snapshot
         names = frozenset(one.name for one in snapshot.topics)
         return (await find_topic_users(cluster.pool, cluster.target, snapshot, (topic,), names))[topic.name]

@@ -156,7 +156,8 @@ class TopicView(TabbedView):
     @on(BigTable.Highlighted)
     def _update_details(self) -> None:
         """Give the rows that the partitions leave to the selected one's details, or a few if the list scrolls."""
-        table, panel = self.tables[PartitionsTab.NAME], self._detail_panel
+        table = self.tables[PartitionsTab.NAME]
+        panel = self._detail_panel
         free = self.size.height - len(self._facts.lines) - _FIXED_ROWS - self.fault_panel.size.height
         needed = HEADER_HEIGHT + table.listed_rows.count
         rows = min(needed + SPACER_HEIGHT, free - max(MIN_HEIGHT, free // 4))
@@ -169,7 +170,8 @@ class TopicView(TabbedView):
             self._detail_rebuilder.request()
 
     def _detail_lines(self) -> Steps[Sequence[Line]]:
-        topic, index = self._topic, self.tables[PartitionsTab.NAME].cursor_key
+        topic = self._topic
+        index = self.tables[PartitionsTab.NAME].cursor_key
         width, height = self._detail_panel.size
         if topic is None or not isinstance(index, int) or index >= topic.partition_count or not width:
             return ()

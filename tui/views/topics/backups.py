@@ -52,7 +52,8 @@ _SCOPE: Final = Field("scope", "Restore", choices=(_EVERYTHING, "only the empty 
 
 async def back_up(app: DialogHost, chosen: Selection) -> None:
     """Ask for a file, back up the selected topic to it, and show the result."""
-    name, now = chosen.topic or "", FieldTimeContext(app.state.clock_ms)
+    name = chosen.topic or ""
+    now = FieldTimeContext(app.state.clock_ms)
     title = f"Back up {safe(name)}"
 
     def check(typed: Values) -> Values:
@@ -79,7 +80,8 @@ async def back_up(app: DialogHost, chosen: Selection) -> None:
             with track_backup(name, path, last_attempt):
                 result = await run_with_progress(app, title, f"Writing {path}", start, loss=_CANCEL_WARNING)
         except AdapterError as error:
-            earlier, form = form, make_form()
+            earlier = form
+            form = make_form()
             form.resume(earlier, safe(f"{str(error).rstrip('.')}. No backup was written."))
             continue
         warnings = backup_warnings(result.header, result.trailer)

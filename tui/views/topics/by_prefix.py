@@ -46,8 +46,10 @@ def totals_title(topics: TopicMap, snapshot: ClusterSnapshot, rates: RatesSnapsh
     """Incrementally sum the topics' rates and sizes, for a title such as `9.6 msg/s  1.0Gi`."""
     if not topics:
         return ()
-    stale_brokers, is_stale = brokers_with_stale_sizes(snapshot), False
-    rate_sums, size_sums = [], []
+    stale_brokers = brokers_with_stale_sizes(snapshot)
+    is_stale = False
+    rate_sums = []
+    size_sums = []
     for chunk in topics.chunks:
         rate_sums.append(total_rate(chunk.names, rates))
         size_sums.append(total_size(chunk.names, snapshot.sizes.by_topic))

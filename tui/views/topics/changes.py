@@ -113,7 +113,8 @@ async def _wait_for_topic(state: ConsoleState, name: str) -> None:
 
 async def produce(app: DialogHost, chosen: Selection) -> None:
     """Open the form that produces a record to the selected topic, and report where it was written."""
-    state, topic = app.state, chosen.topic or ""
+    state = app.state
+    topic = chosen.topic or ""
     if state.newest.is_loaded and state.newest.topics.get(topic) is None:
         app.refuse(f"Topic {topic} does not exist in this cluster.")
         return
@@ -149,7 +150,8 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
 
 async def recreate(app: DialogHost, chosen: Selection) -> None:
     """Recreate a topic that ktui deleted, from its saved definition or, if it has one, from its backup."""
-    directory, name = ChangePaths().definitions, chosen.topic
+    directory = ChangePaths().definitions
+    name = chosen.topic
     definition = await asyncio.to_thread(newest_definition, directory, name, app.state.newest.cluster_id)
     if definition is None:
         app.refuse(f"No saved definition of {name or 'any topic in this cluster'} was found in {directory}.")
@@ -186,7 +188,8 @@ async def _run_config_form(app: DialogHost, chosen: Selection, owners: tuple[Con
 
     async def build_change(values: Mapping[str, str]) -> Change:
         """Build the config change from the form's values."""
-        key, all_brokers = values["key"].strip(), ConfigOwner.all_brokers()
+        key = values["key"].strip()
+        all_brokers = ConfigOwner.all_brokers()
         if not known:  # The configs did not load in time, so the form could not complete the name.
             with contextlib.suppress(AdapterError):
                 names = await run_on_feed(

@@ -67,7 +67,9 @@ class TopicChoice(TopicsView):
 
     def show_location(self, place: Location) -> None:
         """Show the picker, and discard the previous sort state and record filter."""
-        self._is_by_rate, self._record_filter, self._is_exact_name = False, "", False
+        self._is_by_rate = False
+        self._record_filter = ""
+        self._is_exact_name = False
         super().show_location(place)
 
     def build(self) -> Steps[RowModel]:
@@ -78,7 +80,8 @@ class TopicChoice(TopicsView):
 
     def preview_filter(self, text: str) -> None:
         """Filter the topics by the first word of `text` while it is being typed."""
-        self._record_filter, self._is_exact_name = "", False
+        self._record_filter = ""
+        self._is_exact_name = False
         super().set_filter(_split_filter(text)[0])
 
     def retain_filter(self, text: str) -> None:
@@ -134,7 +137,9 @@ class TopicChoice(TopicsView):
 
     def _open_records(self, topic: str) -> None:
         """Open the Records screen for `topic`, with the record filter if one was typed."""
-        record_filter, self._record_filter, self._is_exact_name = self._record_filter, "", False
+        record_filter = self._record_filter
+        self._record_filter = ""
+        self._is_exact_name = False
         self.post_message(Navigate(Location(ScreenName.TAIL, topic, record_filter or None)))
 
     def location_for_command(self, command: str) -> Location | None:

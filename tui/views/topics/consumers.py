@@ -127,7 +127,8 @@ class ConsumerIndex:
             if consumer.problem is None:
                 runs.append(TextRun(safe(consumer.name)))
                 continue
-            symbol, tone = consumer.sign.text, consumer.sign.tone
+            symbol = consumer.sign.text
+            tone = consumer.sign.tone
             runs.append(TextRun(f"{symbol} {safe(consumer.name)}", tone))
             label = (
                 " stopped"

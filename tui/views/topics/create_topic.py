@@ -210,7 +210,8 @@ class CreateTopicForm(FormScreen):
         return await cluster.operator.apply(await cluster.operator.plan(spec), report=self._post_progress)
 
     def _post_progress(self, progress: ChangeProgress) -> None:
-        was_waiting, text = self._quota_notice.is_waiting, self._quota_notice.hear(progress)
+        was_waiting = self._quota_notice.is_waiting
+        text = self._quota_notice.hear(progress)
         if was_waiting or self._quota_notice.is_waiting:
             self.call_later(self._show_message, safe(text), Tone.WARN)
 
@@ -280,7 +281,8 @@ def _field_specs(
     texts = {name: other_configs.pop(key, "") for name, key in DEDICATED_CONFIG_FIELDS.items()}
     if texts["cleanup"] and texts["cleanup"] not in POLICIES:
         other_configs[DEDICATED_CONFIG_FIELDS["cleanup"]] = texts.pop("cleanup")
-    texts["name"], texts["retention"] = name, _format_retention(texts["retention"])
+    texts["name"] = name
+    texts["retention"] = _format_retention(texts["retention"])
     texts["configs"] = "\n".join(f"{key}={value}" for key, value in sorted(other_configs.items()))
     specs = {field.name: input_spec(field, texts.get(field.name, "")) for field in CREATE_FIELDS}
     specs["configs"] = replace(specs["configs"], suggestions=known)

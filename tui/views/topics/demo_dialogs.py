@@ -76,7 +76,8 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
 
 def _deletion_plan(state: ConsoleState, topic: Topic) -> ChangePlan:
     """Return the plan that the recorded cluster state supports. It is never applied."""
-    change, snapshot = DeleteTopic(topic.name), state.snapshot
+    change = DeleteTopic(topic.name)
+    snapshot = state.snapshot
     operation = operation_for(change)
     return ChangePlan(
         change=change,

@@ -98,10 +98,8 @@ def topic_lines(topic: Topic, around: TopicDetailContext, width: int, height: in
         *_source_connector_lines(topic, around.connectors),
     )
     top_lines = _join_side_by_side(chart, clients, width // 2) if chart else clients
-    title, remaining = (
-        heading(tuple(_healthy_title(topic, around.written)), width),
-        height - len(top_lines) - 2,
-    )
+    title = heading(tuple(_healthy_title(topic, around.written)), width)
+    remaining = height - len(top_lines) - 2
     if around.newest is not None and width >= CHART_MIN_WIDTH and remaining >= MIN_RECORD_ROWS:
         newest = around.newest(width // 2 - 2, remaining)
         left = [tuple(fit_line(line, width // 2 - 2)) for line in newest]
@@ -114,7 +112,8 @@ def topic_lines(topic: Topic, around: TopicDetailContext, width: int, height: in
             ),
         )
     if around.newest is not None:
-        top_lines, remaining = (*top_lines, *around.newest(width, 1)), remaining - 1
+        top_lines = (*top_lines, *around.newest(width, 1))
+        remaining = remaining - 1
     return (
         title,
         *top_lines,

@@ -70,12 +70,14 @@ class EditConfigForm(FormScreen):
 
         `owners` is one resource, or several of one type. `known` holds the configs of the first owner.
         """
-        first, self._has_single_owner = owners[0], len(owners) == 1
+        first = owners[0]
+        self._has_single_owner = len(owners) == 1
         subject = first.text if self._has_single_owner else f"{len(owners)} {first.kind.name.lower()}s"
         self._known = {name: value for name, value in known.items() if not value.is_read_only}
         value = self._known.get(key or "")
         text = "" if value is None or value.is_sensitive or value.value is None else value.value
-        self._prefilled_value, self._is_config_chosen = text, bool(key)
+        self._prefilled_value = text
+        self._is_config_chosen = bool(key)
         names = _sort_suggestions(self._known)
         fields: tuple[FieldSpec, ...] = (
             FieldSpec(

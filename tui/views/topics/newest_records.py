@@ -94,7 +94,8 @@ class NewestRecords:
         from ktui.adapters.records.reading.newest import fetch_recent_records
 
         import_module("ktui.tui.views.tail.lines")
-        topic, previous = self._settled_topic, self._result
+        topic = self._settled_topic
+        previous = self._result
         if topic is None:
             raise AdapterError("the selection changed")
         try:
@@ -105,7 +106,8 @@ class NewestRecords:
 
     def lines(self, width: int, height: int) -> Sequence[Line]:
         """Return a title, column headings and the newest records, or only the newest record if `height` is 1."""
-        result, title = self._result, TextRun("Newest record" + "s" * (height > 1), Tone.MUTED)
+        result = self._result
+        title = TextRun("Newest record" + "s" * (height > 1), Tone.MUTED)
         if result is None:
             return ((_INDENT, title),)
         if isinstance(result, AdapterError):

@@ -51,7 +51,8 @@ class RateRanks:
             return 0 if topic in rates.quiet else 1
         if topic in self._steady:
             return self._steady[topic]
-        rate, rank = rates.with_lower_bounds.per_s(topic), rate_sort_key(rates, topic)
+        rate = rates.with_lower_bounds.per_s(topic)
+        rank = rate_sort_key(rates, topic)
         if rate is None or isinstance(rate, LowerBound):
             return min(rank, self._measured.get(topic, rank))
         if rate:

@@ -269,10 +269,8 @@ class TopicRows(NamedRows, ReusableRows):
 def topic_row(topic: Topic, context: TopicRowContext) -> Row:
     """Build the table row for one topic."""
     shown_rates = context.rates.ordered_by or context.rates.rates
-    bytes_on_disk, bytes_in = (
-        context.sizes.get(topic.name),
-        shown_rates.with_lower_bounds.bytes_per_s(topic.name),
-    )
+    bytes_on_disk = context.sizes.get(topic.name)
+    bytes_in = shown_rates.with_lower_bounds.bytes_per_s(topic.name)
     partitions, replication_factor, min_isr, retention_cell = _fixed_cells(topic)
     health = topic_state_text(topic, context.stalls)
     if context.mutes_risks and health.tone is Tone.WARN and not topic.is_deleting:

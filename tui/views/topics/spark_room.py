@@ -60,10 +60,8 @@ def _least_spark_width(width: int, held: TopicColumnWidths, sorted_by: str) -> i
     kept = [spec for spec in others if not spec.rank]
     name_width = LONG_NAME
     if extra := [spec for spec in others if spec.rank and spec.key == sorted_by]:
-        kept, name_width = (
-            [spec for spec in kept if not spec.yields_to_names] + extra,
-            READABLE_WIDTH + len("↓"),
-        )
+        kept = [spec for spec in kept if not spec.yields_to_names] + extra
+        name_width = READABLE_WIDTH + len("↓")
     needed = min(held.name, name_width) + sum(spec.narrowest_width + GAP for spec in kept)
     free = width - GUTTER - _SCROLLBAR - needed - GAP
     if width < _STANDARD_TERMINAL or free >= IN_TABLES.narrow:

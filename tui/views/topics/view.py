@@ -266,7 +266,8 @@ class TopicsView(DetailedTableView):
     def details(self) -> Steps[Sequence[Line]]:
         """Return the lines of the details pane for the selected topic."""
         yield from ()
-        snapshot, name = self.state.snapshot, self.current_topic()
+        snapshot = self.state.snapshot
+        name = self.current_topic()
         topic = None if name is None else snapshot.topics.get(name)
         if topic is None:
             return ()
@@ -298,7 +299,8 @@ class TopicsView(DetailedTableView):
     def _activity_change_index(self) -> Steps[rows.TopicIndex]:
         """Return the topics that recently became active or went idle, newest change first."""
         yield from ()
-        topics, matches = self.state.snapshot.topics, self._matcher().matches_topic
+        topics = self.state.snapshot.topics
+        matches = self._matcher().matches_topic
         changes = recent_activity_changes(self.state.rates, self._activity_filter, self.state.now())
         if self._activity_filter == STOPPED:
             changes = sorted(
@@ -320,7 +322,9 @@ class TopicsView(DetailedTableView):
         if column == "name":
             return rows.TopicsByName(topics, is_reversed=is_descending)
 
-        rates, sizes, written = self.state.rates, snapshot.sizes, self._last_writes.last_writes
+        rates = self.state.rates
+        sizes = snapshot.sizes
+        written = self._last_writes.last_writes
         self._rate_ranks.put_first(self._changes_first(rates))
         key = rows.sort_key(
             column,
@@ -384,7 +388,8 @@ class TopicsView(DetailedTableView):
 
     def _has_rate_jumped(self) -> bool:
         """Return whether a visible topic's rate has changed so much since the last sort that it looks misplaced."""
-        before, now = self._ordered_by[0].with_lower_bounds, self.state.rates.with_lower_bounds
+        before = self._ordered_by[0].with_lower_bounds
+        now = self.state.rates.with_lower_bounds
         return self._changes_first(before).keys() != self._changes_first(now).keys() or not all(
             isclose(before.per_s(name) or 0.0, now.per_s(name) or 0.0, rel_tol=0.3, abs_tol=2.0)
             for name in self.visible_topics()
@@ -395,7 +400,8 @@ class TopicsView(DetailedTableView):
         self._activity_filter = place.aspect if place.aspect in ACTIVITY_FILTERS else None
         self._prefix = by_prefix.opened_prefix(place)
         if place.aspect == BUSIEST:
-            self.sort, self._has_user_sort = (RATE, False), True
+            self.sort = (RATE, False)
+            self._has_user_sort = True
         super().show_location(place)
 
     def start_over(self) -> None:
@@ -460,10 +466,8 @@ class TopicsView(DetailedTableView):
         )
 
     def _spark_width_at(self, width: int) -> int:
-        held, has_counters = (
-            rows.TopicColumnWidths.from_snapshot(self.state.snapshot),
-            bool(self.state.rates.exact),
-        )
+        held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
+        has_counters = bool(self.state.rates.exact)
         return fitting_spark_width(width, held, self.sort[0], has_counters=has_counters)
 
     def _matcher(self) -> Matcher:
@@ -503,8 +507,10 @@ class TopicsView(DetailedTableView):
 
     def _build_predicate(self) -> Callable[[Topic], bool]:
         """Return a function that tests whether a topic passes the name, internal and problems-only filters."""
-        is_compound, matches = self._query.is_compound, self.name_filter.matches
-        hides_internal, problems_only = self._is_hiding_internal, self._problems_only
+        is_compound = self._query.is_compound
+        matches = self.name_filter.matches
+        hides_internal = self._is_hiding_internal
+        problems_only = self._problems_only
         stalls = lasting_stalls(self.state.snapshot)
         prefix = self._prefix
 

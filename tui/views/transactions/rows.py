@@ -54,7 +54,8 @@ def search_text(transaction: PartitionTransaction) -> str:
 
 def transaction_row(transaction: PartitionTransaction, now: float) -> Row:
     """Build the row of one transaction on one partition."""
-    producer, groups = transaction.producer_id, transaction.groups
+    producer = transaction.producer_id
+    groups = transaction.groups
     cells = (
         text_cell(transaction.partition_name),
         TextRun(str(transaction.status), TONES[transaction.status]),

@@ -117,7 +117,8 @@ class TransactionsView(DetailedTableView):
 
     def show_model(self, model: RowModel) -> None:
         super().show_model(model)
-        wanted, self._wanted_partition = self._wanted_partition, None
+        wanted = self._wanted_partition
+        self._wanted_partition = None
         if wanted is not None:
             self.table.move_to_key(
                 next((key for key, t in self._listed.items() if t.partition_name == wanted), None)

@@ -63,7 +63,8 @@ def entries(report: UpgradeReport) -> Iterator[Entry]:
 
 def entry_row(entry: Entry) -> Row:
     """Build the table row of a step or a finding."""
-    number, finding = entry.number, entry.finding
+    number = entry.number
+    finding = entry.finding
     tone = Tone.MUTED if finding or entry.is_feature else Tone.TITLE
     step = TextRun("" if number is None else str(number), tone, value=number)
     if entry.is_feature:

@@ -124,7 +124,9 @@ class UpgradeView(DetailedTableView):
 
     def build(self) -> Steps[RowModel]:
         """Build a row for each step and finding."""
-        report, entries, built = self._report, {}, []
+        report = self._report
+        entries = {}
+        built = []
         for entry in () if report is None else rows.entries(report):
             entries[entry.key] = entry
             built.append(rows.entry_row(entry))
@@ -170,7 +172,8 @@ class UpgradeView(DetailedTableView):
         return entry.finding.fix if entry.finding else entry.command or entry.text
 
     def title(self) -> Line:
-        title, age_s = TextRun(f"Upgrade to Kafka {self._target}", Tone.TITLE), self.reader.age_s()
+        title = TextRun(f"Upgrade to Kafka {self._target}", Tone.TITLE)
+        age_s = self.reader.age_s()
         if self._report is None or age_s is None or age_s < 2 * PERIOD_S:
             return (title,)
         return (title, TextRun(f"  checked {age(age_s)} ago", Tone.MUTED))

@@ -59,7 +59,8 @@ async def abandon_moves(context: ApplyContext, journal: MoveJournal) -> ChangeEv
 
 async def abandon_locked(context: ApplyContext, file: JournalFile) -> ChangeEvidence:
     """Abandon the run of a journal that this process has locked."""
-    journal, throttles = file.journal, RunThrottles(context, file)
+    journal = file.journal
+    throttles = RunThrottles(context, file)
     journal.is_abandoned = True
     await file.save()
     context.report_waiting("Cancelling the reassignments in progress and removing the throttle.")

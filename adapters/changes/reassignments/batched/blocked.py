@@ -51,7 +51,8 @@ class BlockedMoves:
                 found[move.partition] = lagging
         # A move may have completed between the two reads, so it is blocked only if the next view still lists it.
         self._awaited = {key: brokers for key, brokers in found.items() if key in self._suspected}
-        self._suspected, self._up = set(found), view.up
+        self._suspected = set(found)
+        self._up = view.up
         self.parked = self._awaited.keys() & baseline.under_replicated
 
     def warning(self) -> str | None:

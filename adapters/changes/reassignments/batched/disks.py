@@ -112,9 +112,11 @@ class RoomCheck:
 
     def with_log_dirs(self, move: Move) -> Move:
         """Choose a log directory wherever Kafka, which ignores free space, could choose one that has no room."""
-        size, paths = self._size_of(move), dict(move.log_dirs)
+        size = self._size_of(move)
+        paths = dict(move.log_dirs)
         for broker in (self._rooms.keys() & move.added) - paths.keys():
-            room, usable = self._rooms[broker], open_directories(self._disks.brokers[broker].directories)
+            room = self._rooms[broker]
+            usable = open_directories(self._disks.brokers[broker].directories)
             if not all(room.fits(size, path) for path in usable) and (chosen := room.copy().take(size)):
                 paths[broker] = chosen
         return replace(move, log_dirs=paths)
@@ -177,7 +179,8 @@ async def find_overfilling(
 
 def _fullness(directory: LogDirUsage, limit: float, incoming_bytes: float) -> str | None:
     """Return why a directory must receive no more, or None if it has room or does not report its size."""
-    total, usable = directory.total_bytes, directory.usable_bytes
+    total = directory.total_bytes
+    usable = directory.usable_bytes
     if not total or usable is None:
         return None
     if total - usable > bytes_at(limit, total):

@@ -66,7 +66,8 @@ def replicas_on(broker: int, topics: Iterable[Topic | TopicState]) -> _Held:
 
 def describe_remaining(broker: int, held: _Held) -> str:
     """List the replicas that remain on a broker, and those that are their partition's only one."""
-    count, names = counted(len(held), "replica"), name_partitions(held, _MAX_LISTED)
+    count = counted(len(held), "replica")
+    names = name_partitions(held, _MAX_LISTED)
     text = f"Broker {broker} is not empty: it still has {count} ({names})."
     only = [key for key, replicas in held.items() if len(replicas) == 1]
     return f"{text} No other broker has {name_partitions(only)}." if only else text

@@ -114,7 +114,8 @@ class MoveJournal:
             raise ConfigError(
                 "Cannot reassign partitions in batches: the cluster does not report a cluster ID."
             )
-        path, rollback = journal_path(state_folder, cluster_id), new_rollback_path(state_folder)
+        path = journal_path(state_folder, cluster_id)
+        rollback = new_rollback_path(state_folder)
         return MoveJournal(
             path=path,
             cluster_id=cluster_id,
@@ -153,7 +154,8 @@ class MoveJournal:
     @property
     def remaining(self) -> tuple[Move, ...]:
         """Return the moves that are pending or in flight, in the order of the plan."""
-        done, skipped = self.done, self.skipped
+        done = self.done
+        skipped = self.skipped
         return tuple(
             move for move in self.moves if move.partition not in done and move.partition not in skipped
         )

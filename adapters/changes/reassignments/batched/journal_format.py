@@ -46,7 +46,8 @@ def encode_moves(moves: Iterable[Move]) -> str:
 
 def encode_journal(journal: MoveJournal, encoded_moves: str) -> bytes:
     """Encode a journal, given the result of `encode_moves` for its moves."""
-    settings, baseline = journal.settings, journal.baseline
+    settings = journal.settings
+    baseline = journal.baseline
     head = {
         "format": FORMAT,
         "cluster_id": journal.cluster_id,

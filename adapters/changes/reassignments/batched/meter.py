@@ -124,7 +124,8 @@ class ProgressMeter:
         """
         if not self._samples or self._samples[-1].at - self._samples[0].at < MIN_EVIDENCE_S:
             return "time left unknown"
-        first, last = self._samples[0], self._samples[-1]
+        first = self._samples[0]
+        last = self._samples[-1]
         span_s = last.at - first.at
         rate = format_throughput(max(last.copied - first.copied, 0) / span_s)
         # Producers keep adding to what is missing, so the time left depends on how fast that shrinks.
@@ -165,12 +166,17 @@ class ProgressMeter:
 
         A leader shares its throttle among all its destinations, and counts its in-sync followers against it too.
         """
-        lost, written, needed = Counter[str](), Counter[str](), Counter[str]()
+        lost = Counter[str]()
+        written = Counter[str]()
+        needed = Counter[str]()
         for key in keys:
-            move, before, after = self._moves[key], first.copies[key], last.copies[key]
+            move = self._moves[key]
+            before = first.copies[key]
+            after = last.copies[key]
             if not move.added:
                 continue
-            growth, leader = after.size - before.size, self.leaders.get(key, move.before[0])
+            growth = after.size - before.size
+            leader = self.leaders.get(key, move.before[0])
             for route in (*(f"to broker {broker}" for broker in move.added), f"from broker {leader}"):
                 lost[route] += growth - (after.copied - before.copied) // len(move.added)
                 written[route] += growth
@@ -188,7 +194,8 @@ class ProgressMeter:
 
     def _resize(self, key: TopicPartition, size: int) -> None:
         """Replace the bytes that a move is expected to copy."""
-        old, self._bytes[key] = self._bytes[key], size
+        old = self._bytes[key]
+        self._bytes[key] = size
         self._total += size - (old or 0)
         self._unknown -= old is None
 

@@ -46,7 +46,8 @@ class MoveQueue:
 
     def take(self, in_flight: Iterable[Move], moves_per_broker: int) -> list[Move]:
         """Remove and return the earliest moves that fit into the slots which the moves in flight leave free."""
-        outgoing, incoming = Counter[int](), Counter[int]()
+        outgoing = Counter[int]()
+        incoming = Counter[int]()
         for route in map(Route.of, in_flight):
             outgoing.update(route.outgoing)
             incoming.update(route.incoming)

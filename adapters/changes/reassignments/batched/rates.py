@@ -90,7 +90,8 @@ class RunRates:
         earlier = self._journal.earlier_rates.get(broker, EarlierRates(found, is_busy, {}))
         if earlier.written is None:
             return
-        rates, written = dict(earlier.rates), dict(earlier.written)
+        rates = dict(earlier.rates)
+        written = dict(earlier.written)
         for key, value in values.items():
             own = written.get(key, ())
             if found.get(key) not in (None, *own):
@@ -103,7 +104,8 @@ class RunRates:
 
         `is_busy` says whether another reassignment involves the broker, which then does not lose its only throttle.
         """
-        admin, earlier = self._context.admin, self._journal.earlier_rates[broker]
+        admin = self._context.admin
+        earlier = self._journal.earlier_rates[broker]
         found = await fetch_throttle_rates(admin, broker)
         changed = changed_by_others(found, earlier.rates, earlier.written or {})
         # An unreported rate is restored by deleting it, which the next attempt must not take for someone's change.

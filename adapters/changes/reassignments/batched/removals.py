@@ -35,7 +35,8 @@ class ThrottleRemovals:
         removed = (is_set.keys() & self._seen) - present
         self._seen = (self._seen | present) - removed
         if not self._first:
-            self._first, self._first_at = removed, time.monotonic()
+            self._first = removed
+            self._first_at = time.monotonic()
         elif self.second or removed & self._first or time.monotonic() > self._first_at + self._sweep_s:
             self.second |= removed
         else:

@@ -33,7 +33,8 @@ async def restore_order(context: ApplyContext, ended: Iterable[Move]) -> set[Top
     deadline = context.patience.deadline()
     while waiting:
         topics = await read_topics(context.admin, waiting.values())
-        targets, to_elect = {}, []
+        targets = {}
+        to_elect = []
         for key, move in list(waiting.items()):
             found = find_partition(topics, move)
             if found is None or not _may_be_cancelled(found, move):

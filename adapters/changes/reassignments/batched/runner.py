@@ -84,7 +84,8 @@ class _Run:
                 )
             before = self._position()
             try:
-                pause, self._failure = await self._round(), None
+                pause = await self._round()
+                self._failure = None
             except AdapterError as error:
                 if _is_permanent(error):
                     raise
@@ -114,7 +115,8 @@ class _Run:
 
     async def _remove_throttles(self) -> bool:
         """Try for a limited time to remove the throttles, and return whether they are gone."""
-        context, journal = self._context, self._journal
+        context = self._context
+        journal = self._journal
         deadline = context.patience.deadline()
         with contextlib.suppress(AdapterError):
             while journal.has_throttles and await context.patience.pause(deadline):
@@ -123,7 +125,8 @@ class _Run:
 
     async def _finish(self) -> ChangeEvidence:
         """Check the result of a run whose moves have all ended, and delete its journal."""
-        context, journal = self._context, self._journal
+        context = self._context
+        journal = self._journal
         evidence = finished_evidence(journal, self._scheduler.unelected, self._throttles.notes)
         evidence = await with_rollback(context, journal, self._throttles.rates, evidence)
         evidence = await with_strays(context, journal, self._up, evidence)
@@ -159,7 +162,8 @@ class _Run:
             return
         self._reported = status
         self._report_at = time.monotonic() + _REPORT_FACTOR * self._context.patience.poll_s
-        meter, removals = self._scheduler.meter, self._throttles.removals
+        meter = self._scheduler.meter
+        removals = self._throttles.removals
         if pause is not None:
             outlook = "" if pause == removals.pause else " ktui continues automatically."
             text = f"Paused: {pause}.{outlook} {meter.summary()}."

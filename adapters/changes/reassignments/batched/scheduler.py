@@ -105,7 +105,8 @@ class MoveScheduler:
 
     async def _watch_disks(self, view: ClusterView) -> None:
         """Measure the progress, and cancel the moves whose destinations have filled up since they started."""
-        admin, running = self._context.admin, [move for move in self._in_flight if view.is_running(move)]
+        admin = self._context.admin
+        running = [move for move in self._in_flight if view.is_running(move)]
         disks = await read_disks(admin, running, view.up)
         self.meter.measure(disks, filter(view.is_running, self._active), time.monotonic())
         # Cancelling a move that has caught up would take an in-sync replica from its partition.
@@ -138,7 +139,8 @@ class MoveScheduler:
     async def _record_baseline(self, view: ClusterView) -> Baseline:
         """Record the topic IDs, and the faults that are not this run's doing and must not pause it."""
         await self._watch.refresh(view)
-        names, known = {topic for topic, _ in self._moves}, self._watch.topic_ids
+        names = {topic for topic, _ in self._moves}
+        known = self._watch.topic_ids
         self._journal.baseline = Baseline(
             {name: topic_id for name in sorted(names) if (topic_id := known.get(name)) is not None},
             frozenset(self._sources - self._destinations - view.up),
@@ -300,7 +302,8 @@ class MoveScheduler:
         for move in (*arriving, *moves):
             if disks.size_of(move) is None:
                 disks.require(move.before)
-        room, fitting = RoomCheck(disks, arriving, self._journal.settings.limit), []
+        room = RoomCheck(disks, arriving, self._journal.settings.limit)
+        fitting = []
         receiving = {broker for move in self._active for broker in move.added}
         for move in moves:
             if (reason := room.objection(move)) is None:

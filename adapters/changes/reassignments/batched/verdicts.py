@@ -75,7 +75,8 @@ def judge_move(
 
     `is_unordered` says that an earlier cancellation has left the partition's replicas in another order.
     """
-    topic, partition = topics.get(move.partition[0]), find_partition(topics, move)
+    topic = topics.get(move.partition[0])
+    partition = find_partition(topics, move)
     was_sent = state is not MoveState.PENDING
     if topic is None:
         return Verdict(MoveState.SKIPPED, TOPIC_DELETED, may_be_stale=was_sent)

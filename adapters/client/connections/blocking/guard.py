@@ -106,7 +106,8 @@ class BlockingGuard:
     def join(self, other: BlockingGuard) -> None:
         """Follow the rules of a sibling pool's guard."""
         self.read_registrations = other.read_registrations
-        self.policy, self.pending_reads = other.policy, other.pending_reads
+        self.policy = other.policy
+        self.pending_reads = other.pending_reads
 
     async def admit(
         self,
@@ -160,7 +161,8 @@ class BlockingGuard:
 
     async def close(self) -> None:
         """Wait briefly for responses that are not overdue, then abandon the remaining requests."""
-        self._is_closed, now = True, time.time()
+        self._is_closed = True
+        now = time.time()
         if expected := [
             task for task, (permit, _) in self._pending.items() if now < permit.request.overdue_at
         ]:
@@ -277,7 +279,8 @@ class _Admission:
 
     def _try_claim(self, view: BrokerView, slots: ClusterSlots) -> Permit | None:
         """Lock the broker's slot and record the request in it, or return None if a conflicting slot is taken."""
-        slot, now = slots.for_broker(view.broker), time.time()
+        slot = slots.for_broker(view.broker)
+        now = time.time()
         if not slot.lock.try_acquire():
             return None
         if slot.read() is None:
@@ -400,7 +403,8 @@ def allow_retry(cluster_id: str | None) -> str:
 
     A request that a running process still waits for is kept: that broker's thread is known to be blocked.
     """
-    slots, cleared = ClusterSlots(cluster_id), []
+    slots = ClusterSlots(cluster_id)
+    cleared = []
     for slot, _ in slots.abandoned():
         slot.write(None)
         cleared.append(slot.broker)

@@ -83,7 +83,8 @@ class FileLock:
 
     def _close(self) -> None:
         """Unlock and close the file, if it is open."""
-        descriptor, self.descriptor = self.descriptor, None
+        descriptor = self.descriptor
+        self.descriptor = None
         if descriptor is not None:
             with suppress(OSError):  # a forked child would otherwise keep the lock
                 fcntl.flock(descriptor, fcntl.LOCK_UN)

@@ -43,5 +43,6 @@ class TrafficBudget:
     def _refill(self) -> None:
         now = self._clock()
         earned = self._balance + (now - self._updated_at) * self._bytes_per_s
-        self._updated_at, self._balance = now, min(earned, self._capacity)
+        self._updated_at = now
+        self._balance = min(earned, self._capacity)
         self._spare = min(self._spare + earned - self._balance, self._capacity)

@@ -63,7 +63,8 @@ class RequestGate:
 
     async def send(self, lane: Lane, size: int, request: Callable[[], Awaitable[bytes]]) -> bytes:
         """Call `request`, which sends `size` bytes and starts its own timeout, as soon as the limit allows it."""
-        activity, budget = current_activity(), self.budget
+        activity = current_activity()
+        budget = self.budget
         # Like a tail, the metadata log is a stream that the user has asked for.
         if activity is None or budget is None or lane is Lane.LOG or lane.carries_changes:
             return await request()

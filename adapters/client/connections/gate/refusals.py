@@ -30,7 +30,8 @@ class Refusals(Generic[E]):
         """Return the remembered error, or None if the caller should ask the server."""
         if key not in self._errors or current_activity() is None:
             return None
-        (error, until), now = self._errors[key], monotonic()
+        error, until = self._errors[key]
+        now = monotonic()
         if now < until:
             return error.with_traceback(None)
         self._errors[key] = error, now + _RETRY_WINDOW_S

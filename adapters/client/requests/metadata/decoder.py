@@ -91,7 +91,8 @@ class MetadataDecoder:
         """
         with decoding("Metadata"):
             if self._invalidated:
-                invalidated, self._invalidated = self._invalidated, set()
+                invalidated = self._invalidated
+                self._invalidated = set()
                 yield from _invalidate_topics(self._cache, invalidated)
             diff = _ResponseDiff(raw, self._cache, self._replica_cache(raw.version), on_part)
             response = yield from diff.run()
@@ -140,7 +141,8 @@ class _ResponseDiff:
         wire = WireReader(self._data, is_flexible=self._layout.is_flexible)
         header = read_header(wire, self._layout)
         count = wire.array_length(item_bytes=7)
-        position, left = wire.position, count
+        position = wire.position
+        left = count
         while left:
             position, same = self._skip_unchanged(position, min(left, _UNCHANGED_PER_STEP))
             left -= same
@@ -185,7 +187,8 @@ class _ResponseDiff:
         """Skip up to `limit` topics that match the cache in order, and return the new position and their count."""
         if not self._is_comparable:
             return position, 0
-        first, starts_with = self._expected, self._data.startswith
+        first = self._expected
+        starts_with = self._data.startswith
         same = 0
         run = self._old.topics[first : first + limit]
         for topic in run:
@@ -207,7 +210,8 @@ class _ResponseDiff:
     def _read_topic_fast(self, position: int) -> int | None:
         """Read one topic without yielding, and return the position after it, or None if it needs the slow path."""
         head = read_topic_head(self._data, position, self._layout)
-        topics, slot = self._old.topics, self._expected
+        topics = self._old.topics
+        slot = self._expected
         if slot >= len(topics) or self._cached_topic_name(topics[slot]) != head.name:
             if topics and self._index is None:
                 self._needs_index = True
@@ -281,7 +285,8 @@ class _ResponseDiff:
 
 def _invalidate_topics(cache: _TopicCache, invalidated: set[bytes]) -> Steps[None]:
     """Incrementally alter the cached bytes of these topics, so that they match no response."""
-    layout, pace = cache.layout, StepTimer()
+    layout = cache.layout
+    pace = StepTimer()
     for slot, topic in enumerate(cache.topics):
         if layout is not None and read_topic_head(topic, 0, layout).name in invalidated:
             cache.topics[slot] = _INVALIDATED + topic[len(_INVALIDATED) :]
@@ -313,7 +318,8 @@ def strip_metadata_header(raw: RawMetadata) -> bytes:
 
 def _decode_named(raw: RawMetadata, regions: ReplicaArrayCache) -> Steps[NamedMetadata]:
     """Incrementally decode a Metadata response for specific topics."""
-    layout, pace = metadata_layout(raw.version), StepTimer()
+    layout = metadata_layout(raw.version)
+    pace = StepTimer()
     wire = WireReader(raw.data, is_flexible=layout.is_flexible)
     header = read_header(wire, layout)
     reader = TopicReader(raw.data, layout, regions, pace)

@@ -85,7 +85,8 @@ class ReplicaArrayCache(dict[bytes, bytes]):
 
     def _decode(self, region: bytes) -> tuple[bytes, int]:
         """Return a region's packed replica set numbers and expected leader, and the position where its arrays end."""
-        position, numbers = 0, [EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET]
+        position = 0
+        numbers = [EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET]
         for set_index in range(self._layout.array_count):
             if self._layout.is_flexible:
                 count, position = uvarint(region, position)
@@ -147,7 +148,8 @@ class PartitionColumns:
 
         Raises ValueError for invalid partition indexes.
         """
-        start, end = WIDTH * first, WIDTH * (first + partitions)
+        start = WIDTH * first
+        end = WIDTH * (first + partitions)
         expected, indexes, *parts = [column[start:end] for column in self._columns]
         current_table = None
         if expected == parts[0]:

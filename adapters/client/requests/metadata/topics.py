@@ -95,7 +95,8 @@ class TopicReader:
 
         Return None if the topic needs `read_mixed` instead.
         """
-        partitions, data = head.partitions, self._data
+        partitions = head.partitions
+        data = self._data
         if head.error or not partitions:
             return None
         shape = self._common_shape(head)
@@ -147,7 +148,8 @@ class TopicReader:
         """Incrementally convert the queued topics and append them to `states`."""
         for shape, batch in self._batches.items():
             columns = PartitionColumns(self._layout, self._regions)
-            block, piece = b"".join(batch.blocks), _PARTITIONS_PER_BATCH * shape.stride
+            block = b"".join(batch.blocks)
+            piece = _PARTITIONS_PER_BATCH * shape.stride
             for start in range(0, len(block), piece):
                 columns.add(block[start : start + piece], shape)
                 if self._pace.is_over():
@@ -219,7 +221,8 @@ def read_mixed_partitions(
     """Incrementally read the partitions of a topic one by one."""
     heads: list[tuple[int, ...]] = []
     regions: list[bytes] = []
-    position, left = head.first, head.partitions
+    position = head.first
+    left = head.partitions
     while left:
         piece = min(left, _PARTITIONS_PER_STEP)
         left -= piece

@@ -19,9 +19,11 @@ def chunk_partitions(parts: Mapping[str, Sequence[int]], most: int) -> Iterator[
         while start < len(indexes):
             taken = indexes[start : start + remaining]
             chunk.append((name, taken))
-            start, remaining = start + len(taken), remaining - len(taken)
+            start = start + len(taken)
+            remaining = remaining - len(taken)
             if not remaining:
                 yield chunk
-                chunk, remaining = [], most
+                chunk = []
+                remaining = most
     if chunk:
         yield chunk

@@ -33,7 +33,8 @@ async def search_offsets(
     for chunk in chunk_partitions(partitions, limit):
         data = await request_offsets(link, version, chunk, partial(wire.encode, version, at=at))
         (rows, offsets, _), timestamps = await run_steps(decode_with_timestamps(version, data))
-        indexes, errors = rows.indexes, rows.errors
+        indexes = rows.indexes
+        errors = rows.errors
         if len(indexes) != sum(len(requested) for _, requested in chunk):
             raise ProtocolError("ListOffsets: the response omits some partitions")
         for name, first, end in rows.topics:

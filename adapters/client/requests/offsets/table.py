@@ -100,12 +100,18 @@ class _TableBuilder:
 
     def _read_plain_topics(self) -> Steps[int]:
         """Incrementally unpack all topics as fixed-width entries, and return the position after them."""
-        data, form, pace = self._data, self._form, StepTimer()
+        data = self._data
+        form = self._form
+        pace = StepTimer()
         wire = WireReader(data, is_flexible=form.is_flexible)
         self._throttle_ms = wire.int32() if form.has_throttle else 0
-        topics, at, row = wire.array_length(item_bytes=3), wire.position, 0
+        topics = wire.array_length(item_bytes=3)
+        at = wire.position
+        row = 0
         head = _read_flexible_head if form.is_flexible else _read_legacy_head
-        version, width, is_flexible = form.version, form.width, form.is_flexible
+        version = form.version
+        width = form.width
+        is_flexible = form.is_flexible
         for number in range(topics):
             name, count, at = head(data, at)
             self._starts.append(at)
@@ -127,7 +133,9 @@ class _TableBuilder:
     def read_tagged(self) -> Steps[None]:
         """Incrementally read the response entry by entry, skipping tagged fields."""
         wire = WireReader(self._data, is_flexible=self._form.is_flexible)
-        pace, entry_format, row = StepTimer(), _rows_struct(self._form.version, 1), 0
+        pace = StepTimer()
+        entry_format = _rows_struct(self._form.version, 1)
+        row = 0
         self._throttle_ms = wire.int32() if self._form.has_throttle else 0
         for _ in range(wire.array_length(item_bytes=3)):
             name = wire.string()
@@ -156,7 +164,8 @@ class _TableBuilder:
 
     def result(self) -> DecodedOffsets:
         """Return the collected values as a decoded response."""
-        indexes, errors = array("i", self._column(0)), array("h", self._column(1))
+        indexes = array("i", self._column(0))
+        errors = array("h", self._column(1))
         epochs = array("i", self._column(4) if self._form.has_epoch else [-1] * len(indexes))
         rows = OffsetRows(tuple(self._topics), indexes, epochs, errors)
         response = EndOffsets(rows, array("q", self._column(3)), self._throttle_ms)

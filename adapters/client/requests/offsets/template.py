@@ -33,11 +33,14 @@ class ResponseTemplate:
     @staticmethod
     def from_response(version: int, data: bytes, decoded: DecodedOffsets) -> Steps[ResponseTemplate]:
         """Incrementally build a template from a response whose entries all have the same width."""
-        form, pace = offsets_format(version), StepTimer()
+        form = offsets_format(version)
+        pace = StepTimer()
         after = form.width - _BEFORE_OFFSET - _OFFSET_BYTES
         entry_mask = b"\xff" * _BEFORE_OFFSET + bytes(_OFFSET_BYTES) + b"\xff" * after
         entry_format = f"{_BEFORE_OFFSET}xq{after}x" if after else f"{_BEFORE_OFFSET}xq"
-        mask_bytes, fields, at = bytearray(b"\xff" * len(data)), [">"], 0
+        mask_bytes = bytearray(b"\xff" * len(data))
+        fields = [">"]
+        at = 0
         for (_, first, end), start in zip(decoded.answer.rows.topics, decoded.starts, strict=True):
             size = (end - first) * form.width
             mask_bytes[start : start + size] = entry_mask * (end - first)
@@ -88,7 +91,8 @@ class RepeatedResponses:
             self._template = None
         decoded = yield from decode(self._version, data)
         response = decoded.answer
-        before, self._before = self._before, response.rows
+        before = self._before
+        self._before = response.rows
         if before is not None and _rows_equal(before, response.rows):
             yield
             if not decoded.has_tags:

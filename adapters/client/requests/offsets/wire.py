@@ -160,8 +160,10 @@ def _encode_entry(version: int, indexes: Sequence[int], at: int | Mapping[int, i
 @lru_cache(maxsize=256)
 def _encode_partitions(version: int, indexes: tuple[int, ...], at: int) -> bytes:
     """Encode the partitions of a topic entry. The result is cached, because many topics have the same indexes."""
-    row, count = _encode_row(version, 0, at), len(indexes)
-    rows, numbers = bytearray(row * count), struct.pack(f">{count}i", *indexes)
+    row = _encode_row(version, 0, at)
+    count = len(indexes)
+    rows = bytearray(row * count)
+    numbers = struct.pack(f">{count}i", *indexes)
     for byte in range(_INDEX_BYTES):
         rows[byte :: len(row)] = numbers[byte::_INDEX_BYTES]
     return _encode_array(version, count, bytes(rows))

@@ -19,7 +19,12 @@ from ktui.adapters.common.errors import AuthorizationError, ConfigError, Protoco
 from ktui.adapters.common.secret import Secret
 from tests.adapters.client.connections.scripted_link import scripted
 
-DESCRIBE, CREATE, DELETE, QUOTAS, SCRAM, ALTER_SCRAM = 29, 30, 31, 48, 50, 51
+DESCRIBE = 29
+CREATE = 30
+DELETE = 31
+QUOTAS = 48
+SCRAM = 50
+ALTER_SCRAM = 51
 READ = AclEntry("User:alice", "Topic", "ord", "prefixed", "Read", "Allow")
 NEVER = AclEntry("User:*", "Cluster", "kafka-cluster", "literal", "All", "Deny", "10.0.0.1")
 

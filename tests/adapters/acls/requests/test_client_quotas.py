@@ -6,7 +6,8 @@ from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quot
 from ktui.adapters.common.errors import NotSupportedError
 from tests.adapters.client.connections.scripted_link import scripted
 
-ALTER_QUOTAS, SCRAM = 49, 50
+ALTER_QUOTAS = 49
+SCRAM = 50
 
 
 @pytest.mark.parametrize("version", [0, 1])

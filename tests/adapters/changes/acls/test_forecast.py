@@ -15,7 +15,10 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError
 from tests.support.clusters.acl_cluster import CALLER, AclCluster
 
-CUT_OFF, OPEN, BROKERS, YOURSELF = "cut-off-clients", "open-access", "lock-out-brokers", "lock-out-yourself"
+CUT_OFF = "cut-off-clients"
+OPEN = "open-access"
+BROKERS = "lock-out-brokers"
+YOURSELF = "lock-out-yourself"
 ADMIN = "admin All Cluster"
 BROKER = "broker ClusterAction Cluster"
 WATCH = "watch Describe Cluster"

@@ -66,7 +66,9 @@ class Row:
     offsets: Mapping[tuple[str, int], int] = field(default_factory=dict)
 
 
-DONE, INCOMPLETE, KEPT = OutcomeState.DONE, OutcomeState.INCOMPLETE, GuardName.BACKUP
+DONE = OutcomeState.DONE
+INCOMPLETE = OutcomeState.INCOMPLETE
+KEPT = GuardName.BACKUP
 GROWN: Final = ([*ORDERS[0], LATE], ORDERS[1])
 WITHOUT_MIDDLE_BATCH: Final = ([0, 1, 2, 6, 7, 8], ORDERS[1])
 OTHER: Final = (range(500, 509), range(600, 609))

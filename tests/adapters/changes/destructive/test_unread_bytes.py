@@ -61,7 +61,8 @@ def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypa
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(scenario, "WiredCluster", SizedCluster)
     run = scenario.Scenario({})
-    cluster, (log,) = run.cluster, run.cluster.topics["audit"]
+    cluster = run.cluster
+    (log,) = run.cluster.topics["audit"]
     cluster.versions[ApiKey.DESCRIBE_LOG_DIRS] = VersionRange(1, 4)
     scenario.append(log, range(300 if case == "large-damaged" else 3))
     log.append_gap(1_000)
@@ -96,7 +97,8 @@ def test_empty_end_of_a_compacted_log_needs_a_matching_size(case: str, tmp_path,
     monkeypatch.setattr(scenario, "WiredCluster", SizedCluster)
     monkeypatch.setattr(unread_bytes, "infer_release", lambda _: "4.4")
     run = scenario.Scenario({})
-    cluster, (log,) = run.cluster, run.cluster.topics["audit"]
+    cluster = run.cluster
+    (log,) = run.cluster.topics["audit"]
     cluster.versions[ApiKey.DESCRIBE_LOG_DIRS] = VersionRange(1, 4)
     cluster.configs["audit"]["cleanup.policy"] = "compact"
     scenario.append(log, range(3))

@@ -60,8 +60,10 @@ class Stage:
 
     def become_unreachable(self, api: ApiKey, *, has_effect: bool) -> None:
         """Make the cluster unreachable from this request on, until ktui gives up."""
-        plan, link = self.plan(), self.fake_cluster.admin.link
-        own, is_gone = link.request, [False]
+        plan = self.plan()
+        link = self.fake_cluster.admin.link
+        own = link.request
+        is_gone = [False]
 
         async def request(api_key: int, *args: Any, **named: Any) -> bytes:
             if api_key == api and has_effect and not is_gone[0]:

@@ -296,7 +296,8 @@ def test_dlq_send_back_plan_counts_the_dead_letters_whose_original_records_are_u
 def test_dlq_send_back_can_restore_the_original_timestamp_from_a_spring_header(
     stage: Stage, prefix: str
 ) -> None:
-    earlier, name = NOW_MS - 5 * 3_600_000, f"{prefix}original-timestamp"
+    earlier = NOW_MS - 5 * 3_600_000
+    name = f"{prefix}original-timestamp"
     headers = dict(spring("orders", prefix=prefix)) | {name: struct.pack(">q", earlier)}
     stage.fake_cluster.put((DLQ, 0), b"k", b"v", list(headers.items()))
     stage.send(keeps_timestamp=True)
@@ -381,7 +382,8 @@ def test_resend_option_is_required_for_dead_letters_already_sent_to_another_topi
     stage.send(to="payments")
     with pytest.raises(NothingToDoError, match=r"6 dead letters were already sent to payments.*--resend"):
         stage.plan()
-    first, second = stage.plan(resends=True, first=4), stage.plan(resends=True)
+    first = stage.plan(resends=True, first=4)
+    second = stage.plan(resends=True)
     assert "--resend" in operation_for(first.change).command_args(first.change)
     for plan in (first, second):
         assert stage.apply(plan).is_done
@@ -420,7 +422,8 @@ def test_dead_letters_that_the_target_lost_are_reported_and_resent_exactly_once(
         stage.journal.write_text(stage.journal.read_text().replace('"receipts"', '"ignored"'))
     with pytest.raises(RequestError, match=r"recreated or truncated.*--resend"):
         stage.plan()
-    first, rival = stage.plan(resends=True, first=1), stage.plan(resends=True, first=2)
+    first = stage.plan(resends=True, first=1)
+    rival = stage.plan(resends=True, first=2)
     stage.apply(first)
     stage.apply(rival)
     for _ in range(4):

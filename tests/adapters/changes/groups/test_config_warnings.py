@@ -12,7 +12,8 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_groups import with_groups
 
-RESET, TIMEOUT = "share.auto.offset.reset", "consumer.session.timeout.ms"
+RESET = "share.auto.offset.reset"
+TIMEOUT = "consumer.session.timeout.ms"
 
 
 @pytest.mark.parametrize(

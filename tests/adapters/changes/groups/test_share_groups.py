@@ -21,7 +21,8 @@ from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 
-FIRST, SECOND = ("orders", 0), ("orders", 1)
+FIRST = ("orders", 0)
+SECOND = ("orders", 1)
 TO_EARLIEST = ResetOffsets("billing", ResetTarget.EARLIEST)
 
 
@@ -120,7 +121,8 @@ async def test_share_group_reset_is_verified_by_rereading_the_offsets_after_a_lo
     groups: InMemoryGroups, operator_of: Make
 ) -> None:
     groups.breaks[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = ConnectionLostError("closed")
-    operator, change = operator_of(), ResetOffsets("billing", ResetTarget.EARLIEST, only=(("orders", (0,)),))
+    operator = operator_of()
+    change = ResetOffsets("billing", ResetTarget.EARLIEST, only=(("orders", (0,)),))
     groups.takes_effect = False
     with pytest.raises(UnknownOutcomeError):
         await operator.apply(await operator.plan(change), typed="yes")

@@ -130,7 +130,8 @@ async def test_acl_deletion_plan_shows_an_undo_command_that_recreates_the_same_a
 async def test_acl_create_expands_several_principals_and_hosts_into_one_acl_per_pair(
     stage: Stage, verb: str
 ) -> None:
-    principals, hosts = ("User:ann", "User:CN=bob,O=shop"), ("10.0.0.1", "10.0.0.2")
+    principals = ("User:ann", "User:CN=bob,O=shop")
+    hosts = ("10.0.0.1", "10.0.0.2")
     whom = [f"--{verb}-principal {one}" for one in principals] + [f"--{verb}-host {one}" for one in hosts]
     entries = acls_from_options(f"{' '.join(whom)} {whom[0]} --operation Read --topic orders")
     assert [(entry.principal, entry.host) for entry in entries] == [*product(principals, hosts)]

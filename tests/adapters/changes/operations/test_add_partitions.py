@@ -34,7 +34,8 @@ def executor(admin, operator_of):
     ("name", "count", "is_wrong"), [("a", 2, True), ("a", 3, True), ("a", 4, False), ("b", 1, False)]
 )
 def test_form_requires_more_partitions_than_a_known_topic_has(name, count, is_wrong) -> None:
-    change, snapshot = AddPartitions(name, count), kraft([topic("a", 3)])
+    change = AddPartitions(name, count)
+    snapshot = kraft([topic("a", 3)])
     assert bool(operation_for(change).field_errors(snapshot, change)) is is_wrong
     assert bool(operation_for(change).hints(snapshot, {"topic": name})) is (name == "a")
 
@@ -97,7 +98,8 @@ async def test_validation_reports_a_rejection(stage) -> None:
 )
 async def test_lost_request_is_done_once_the_topic_has_enough_partitions(stage, count, doubt) -> None:
     admin = stage.admin
-    admin.takes_effect, admin.link.breaks = False, {ApiKey.CREATE_PARTITIONS}
+    admin.takes_effect = False
+    admin.link.breaks = {ApiKey.CREATE_PARTITIONS}
     admin.on_change = lambda: admin.put("orders", ((1,),) * count) if count else admin.topics.clear()
     with pytest.raises(UnknownOutcomeError, match=doubt) if doubt else nullcontext():
         assert (await stage.do(AddPartitions("orders", 3))).is_done

@@ -54,7 +54,8 @@ async def test_cluster_wide_config_plan_does_not_mistake_a_broker_override_for_t
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     """Broker 1 overrides two configs, only one of which has a cluster-wide default."""
-    key, other = "log.cleaner.threads", "num.io.threads"
+    key = "log.cleaner.threads"
+    other = "num.io.threads"
     fake_cluster = InMemoryCluster(admin, brokers={"": {key: "2"}, "1": {key: "8", other: "9"}})
     everyone = ConfigOwner.all_brokers()
     values = await read_configs(admin, everyone)
@@ -171,7 +172,8 @@ async def test_plan_to_delete_a_retention_override_shows_the_inherited_value(
 async def test_plan_warns_if_the_resulting_min_isr_equals_or_exceeds_the_replication_factor(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch, value: str, verbs: set[str]
 ) -> None:
-    key, orders = "min.insync.replicas", ConfigOwner.topic("orders")
+    key = "min.insync.replicas"
+    orders = ConfigOwner.topic("orders")
     with_orders(admin)
     InMemoryCluster(admin)
     synonyms = (ConfigSynonym(key, "9", ConfigSource.TOPIC), ConfigSynonym(key, value, ConfigSource.STATIC))
@@ -199,7 +201,8 @@ async def test_plan_names_the_brokers_whose_overrides_could_not_be_checked(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster = InMemoryCluster(admin, brokers={"2": {"log.retention.ms": "5"}})
-    describe, denied = cluster._described, {"resource_name": "3", "error_code": 31}
+    describe = cluster._described
+    denied = {"resource_name": "3", "error_code": 31}
     monkeypatch.setattr(
         cluster, "_described", lambda one: denied if one.resource_name == "3" else describe(one)
     )
@@ -209,9 +212,12 @@ async def test_plan_names_the_brokers_whose_overrides_could_not_be_checked(
 
 
 OPERATION = alter_config.AlterConfigOperation()
-ORDERS, GROUP = ConfigOwner.topic("orders"), ConfigOwner.group("billing")
-BROKER, ALL = ConfigOwner.broker(2), ConfigOwner.all_brokers()
-MIN_ISR, INDEX = "min.insync.replicas", "__remote_log_metadata"
+ORDERS = ConfigOwner.topic("orders")
+GROUP = ConfigOwner.group("billing")
+BROKER = ConfigOwner.broker(2)
+ALL = ConfigOwner.all_brokers()
+MIN_ISR = "min.insync.replicas"
+INDEX = "__remote_log_metadata"
 HARMLESS = {
     "topic": AlterConfig(ORDERS, {"retention.ms": "-1"}),
     "group": AlterConfig(GROUP, {"consumer.session.timeout.ms": "50000"}),

@@ -125,7 +125,8 @@ async def test_rebalance_plan_checks_the_permissions_on_2000_topics_in_one_reque
 async def test_planner_thread_stops_when_rebalance_planning_is_cancelled(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    has_begun, has_ended = threading.Event(), threading.Event()
+    has_begun = threading.Event()
+    has_ended = threading.Event()
 
     def plan_forever(_layout: object, _goal: object, progress: Callable[[float], None]) -> None:
         try:

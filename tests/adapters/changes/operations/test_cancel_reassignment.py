@@ -112,7 +112,8 @@ def test_lost_response_waits_for_the_metadata_to_show_the_original_replicas(
         stage.admin.put("orders", ((1, 2, 3),) * 8)
         asyncio.get_running_loop().call_later(0.01, stage.admin.put, "orders", ((1, 2),) * 8)
 
-    stage.admin.link.breaks, stage.admin.on_change = {API}, lag
+    stage.admin.link.breaks = {API}
+    stage.admin.on_change = lag
     assert run_virtual(stage.do(FIRST), monkeypatch).is_done
 
 

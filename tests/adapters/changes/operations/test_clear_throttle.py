@@ -37,7 +37,8 @@ def operator(operator_of: Callable[..., ChangeExecutor], cluster: InMemoryCluste
 async def test_throttle_is_cleared_even_if_the_throttle_rate_is_unknown(
     operator: ChangeExecutor, cluster: InMemoryCluster
 ) -> None:
-    cluster.brokers, cluster.sensitive_configs = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
+    cluster.brokers = {"1": {LEADER_RATE: "777"}}
+    cluster.sensitive_configs = {LEADER_RATE}
     plan = await operator.plan(CLEAR)
     assert plan.facts == ("broker 1   unknown rate → none",)
     assert (await operator.apply(plan, typed="yes")).is_done

@@ -171,7 +171,8 @@ async def test_connector_offset_change_succeeds_even_if_the_worker_reorders_the_
     stub.put("to-s3", state="STOPPED", kind="source")
     stub.offsets = [{"partition": {"protocol": "1", "table": "a"}, "offset": {"id": 5, "at": 1}}]
     file = tmp_path / "offsets.json"
-    partition, reported = '{"table": "a", "protocol": 1}', stub.offsets[0]
+    partition = '{"table": "a", "protocol": 1}'
+    reported = stub.offsets[0]
     file.write_text(f'{{"offsets": [{{"partition": {partition}, "offset": {{"at": 1, "id": 7}}}}]}}')
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     change = SetConnectorOffsets(worker, "to-s3", offsets=read_offsets(file))

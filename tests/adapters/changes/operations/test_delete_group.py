@@ -46,7 +46,8 @@ async def test_group_deletion_is_refused_if_the_group_committed_on_a_new_topic_a
 async def test_group_deletion_plan_says_that_offsets_on_topics_hidden_by_acls_are_deleted_too(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    groups, operator = with_groups(admin), operator_of()
+    groups = with_groups(admin)
+    operator = operator_of()
     (fact, *_) = (await operator.plan(DeleteGroup("billing"))).facts
     assert fact == "2 offsets on 1 topic will be deleted"
     groups.hidden = {"__consumer_offsets"}
@@ -98,5 +99,6 @@ async def test_rejection_is_blamed_on_members_only_if_kafka_does(stage, code) ->
 
 
 async def test_planned_deletion_is_a_value_without_the_state_of_the_group(stage) -> None:
-    planned, expected = (await stage.plan(DeleteGroup("billing"))).change, DeleteGroup("billing", ("orders",))
+    planned = (await stage.plan(DeleteGroup("billing"))).change
+    expected = DeleteGroup("billing", ("orders",))
     assert (planned, repr(planned)) == (expected, repr(expected))

@@ -40,10 +40,8 @@ def test_unplanned_deletion_assumes_a_consumer_group() -> None:
 
 
 async def test_planned_deletion_is_a_value_without_the_state_of_the_group(stage) -> None:
-    planned, expected = (
-        (await stage.plan(DELETE)).change,
-        replace(DELETE, offsets=(("orders", 0, 3), ("orders", 1, 4))),
-    )
+    planned = (await stage.plan(DELETE)).change
+    expected = replace(DELETE, offsets=(("orders", 0, 3), ("orders", 1, 4)))
     assert (planned, repr(planned)) == (expected, repr(expected))
 
 

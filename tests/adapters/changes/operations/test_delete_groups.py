@@ -43,7 +43,8 @@ async def test_groups_are_deleted_even_if_offsets_expired_after_planning(stage: 
 
 
 async def test_groups_that_are_still_listed_do_not_count_as_deleted(stage: Stage) -> None:
-    stage.groups.offsets["audit"], stage.groups.takes_effect = {}, False
+    stage.groups.offsets["audit"] = {}
+    stage.groups.takes_effect = False
     outcome = await stage.do(BOTH)
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Deleted 0 of 2 groups.")
     assert ["still listed" in note for note in outcome.notes] == [True, True]

@@ -88,7 +88,8 @@ async def test_record_deletion_by_time_is_refused_if_the_log_was_truncated_after
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     with_groups(admin)
-    cluster, executor = InMemoryCluster(admin), operator_of()
+    cluster = InMemoryCluster(admin)
+    executor = operator_of()
     plan = await executor.plan(DeleteRecords("orders", time_ms=8))
     cluster.end = 3
     with pytest.raises(RequestError, match="truncated"):

@@ -60,7 +60,9 @@ async def test_rejection_is_blamed_on_a_new_topic_only_if_the_id_changed(
 
 @pytest.mark.parametrize("error", [None, ConnectionLostError("it broke")])
 async def test_queued_deletion_is_known_even_without_a_response(stage: Stage, error) -> None:
-    stage.admin.mode, stage.admin.marked["orders"], stage.admin.error = Mode.ZOOKEEPER, True, error
+    stage.admin.mode = Mode.ZOOKEEPER
+    stage.admin.marked["orders"] = True
+    stage.admin.error = error
     del stage.admin.brokers[2]
     reports = []
     outcome = await stage.operator.apply(await stage.plan(DELETE), typed="orders", report=reports.append)
@@ -107,7 +109,8 @@ async def test_new_records_are_expected_within_a_minute_of_the_last(
     stage, monkeypatch, release, age_ms, is_expected
 ) -> None:
     monkeypatch.setattr(time, "time", lambda: 1_800_000_000)
-    stage.admin.mode, stage.admin.release = Mode.ZOOKEEPER, release
+    stage.admin.mode = Mode.ZOOKEEPER
+    stage.admin.release = release
     cluster = InMemoryCluster(stage.admin, written_ms=1_800_000_000_000 - age_ms)
     plan = await stage.plan(DELETE)
     cluster.end += 1
@@ -119,7 +122,8 @@ async def test_new_records_are_expected_within_a_minute_of_the_last(
 
 
 async def test_truncation_and_empty_new_partitions_are_not_writes(stage) -> None:
-    cluster, plan = InMemoryCluster(stage.admin), await stage.plan(DELETE)
+    cluster = InMemoryCluster(stage.admin)
+    plan = await stage.plan(DELETE)
     stage.admin.put("orders", ((1,),) * 3)
     cluster.end = 0
     assert (await stage.operator.apply(as_reviewed(plan), typed="orders")).is_done

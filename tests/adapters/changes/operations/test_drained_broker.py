@@ -40,7 +40,8 @@ async def test_broker_drain_is_incomplete_if_replicas_of_topics_hidden_by_acls_r
 async def test_broker_drain_fails_as_unauthorized_if_acls_hide_all_topics_left_on_the_broker(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
-    operator, nothing = operator_of(), Reassign({}, drained=2)
+    operator = operator_of()
+    nothing = Reassign({}, drained=2)
     with pytest.raises(AuthorizationError, match=REMAIN):
         await operator.plan(nothing)
     cluster.hidden = {}
@@ -82,7 +83,8 @@ async def test_broker_drain_is_incomplete_if_the_final_check_for_leftover_replic
 async def test_broker_drain_succeeds_if_only_replicas_of_deleted_topics_remain_on_the_broker(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
-    cluster.hidden, cluster.gone = {}, {"deleted": 2}
+    cluster.hidden = {}
+    cluster.gone = {"deleted": 2}
     operator = operator_of()
     outcome = await operator.apply(await operator.plan(OFF_2), typed="yes")
     assert (outcome.is_done, outcome.notes) == (True, ())
@@ -92,7 +94,8 @@ async def test_broker_drain_succeeds_if_only_replicas_of_deleted_topics_remain_o
 async def test_draining_a_broker_twice_reports_that_its_partitions_are_already_being_moved(
     cluster: InMemoryCluster, operator_of: Make, waits: bool
 ) -> None:
-    operator, cluster.hidden = operator_of(), {}
+    operator = operator_of()
+    cluster.hidden = {}
     operator.snapshot = lambda: kraft([topic("orders", [partition(0, (1, 3, 2), (1, 2))], moving=(0,))])
     with pytest.raises(RequestError, match=r"orders-0.*already being moved") as raised:
         await operator.plan(Reassign({}, waits=waits, drained=2))

@@ -244,7 +244,8 @@ async def test_unclean_election_reports_the_actual_leader_if_the_down_broker_ret
     plan = await operator_of().plan(SEEN)
 
     def come_back() -> None:
-        admin.brokers[DOWN], cluster.end = "nine:9092", end
+        admin.brokers[DOWN] = "nine:9092"
+        cluster.end = end
 
     admin.on_change = come_back
     outcome = await operator_of().apply(plan, typed="orders")

@@ -328,7 +328,8 @@ def test_parse_topic_selection_accepts_a_topic_with_optional_partitions() -> Non
 async def test_group_change_with_invalid_arguments_is_a_config_error(
     stage: Stage,
 ) -> None:
-    nowhere, negative = ResetOffsets("", ResetTarget.LATEST), ResetOffsets("g", ResetTarget.OFFSET, -1)
+    nowhere = ResetOffsets("", ResetTarget.LATEST)
+    negative = ResetOffsets("g", ResetTarget.OFFSET, -1)
     for bad in (nowhere, negative, DeleteGroupOffsets("g", ())):
         with pytest.raises(ConfigError):
             await stage.plan(bad)

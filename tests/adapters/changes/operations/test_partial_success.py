@@ -119,7 +119,8 @@ async def test_record_deletion_has_an_unknown_outcome_only_for_the_partition_wit
 ) -> None:
     with_orders(admin)
     InMemoryCluster(admin)
-    handler, admin.takes_effect = admin.link.responses[ApiKey.DELETE_RECORDS], False
+    handler = admin.link.responses[ApiKey.DELETE_RECORDS]
+    admin.takes_effect = False
     requested: list[int] = []
 
     def respond(request: object) -> object:

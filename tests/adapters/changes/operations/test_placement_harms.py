@@ -41,7 +41,8 @@ def cluster() -> PlacedCluster:
 
 
 def place(cluster: PlacedCluster, replicas, isr, *, is_offline: bool = False) -> None:
-    cluster.replicas["orders"], cluster.isr["orders"] = replicas, isr
+    cluster.replicas["orders"] = replicas
+    cluster.isr["orders"] = isr
     cluster.topics["orders"][0].leader = -1 if is_offline else isr[0]
 
 

@@ -145,7 +145,8 @@ async def test_record_above_the_topic_size_limit_is_not_sent(state: Producing) -
 async def test_produce_error_reports_how_many_records_were_written(
     state: Producing, error: AdapterError, ended: str
 ) -> None:
-    state.writer.fails_at, state.writer.error = 3, error
+    state.writer.fails_at = 3
+    state.writer.error = error
     with pytest.raises(type(error)) as caught:
         await state.write(Given(*numbered(5)))
     message = f"too large. {TWO_WRITTEN}"
@@ -156,14 +157,16 @@ async def test_produce_error_reports_how_many_records_were_written(
 
 
 async def test_produce_is_incomplete_if_the_broker_is_lost_midway(state: Producing) -> None:
-    state.writer.fails_at, state.writer.error = 3, NoResponseError("broker 1: no answer")
+    state.writer.error = NoResponseError("broker 1: no answer")
+    state.writer.fails_at = 3
     change, outcome = await state.write(Given(*numbered(5)))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert change.tally.stopped_by is state.writer.error
 
 
 async def test_produce_failure_before_the_first_record_is_audited_as_not_sent(state: Producing) -> None:
-    state.writer.fails_at, state.writer.error = 0, NoResponseError("broker 1: no answer")
+    state.writer.error = NoResponseError("broker 1: no answer")
+    state.writer.fails_at = 0
     with pytest.raises(NoResponseError, match="broker 1: no answer"):
         await state.write(Given(*numbered(5)))
     assert state.results() == [("not sent", "broker 1: no answer")]

@@ -31,7 +31,9 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_quotas import ALICE, InMemoryQuotas
 
 Limits = Mapping[str, float | None]
-PRODUCER, CONSUMER, REQUESTS = "producer_byte_rate", "consumer_byte_rate", "request_percentage"
+PRODUCER = "producer_byte_rate"
+CONSUMER = "consumer_byte_rate"
+REQUESTS = "request_percentage"
 OF_ALICE = {"user": "alice"}
 
 

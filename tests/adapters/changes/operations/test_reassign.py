@@ -554,7 +554,8 @@ async def test_unwritable_rollback_file_does_not_block_the_reassignment(operator
 
 
 async def test_partly_rejected_reassignment_is_incomplete(operator, cluster) -> None:
-    cluster.moving, cluster.kept = {OTHERS: ((3,), (1,))}, {OTHERS}
+    cluster.moving = {OTHERS: ((3,), (1,))}
+    cluster.kept = {OTHERS}
     outcome = await run(
         operator, Reassign(dict.fromkeys((ORDERS, ("orders", 1), OTHERS), (3, 2)), waits=False)
     )
@@ -635,7 +636,8 @@ async def test_rollback_omits_the_replicas_that_are_still_being_added(operator, 
     ],
 )
 def test_plan_has_only_the_warnings_that_apply(new, options, running, expected) -> None:
-    change, current = Reassign({ORDERS: new}, **options), {ORDERS: (1, 2)}
+    change = Reassign({ORDERS: new}, **options)
+    current = {ORDERS: (1, 2)}
     warnings = (
         *reassign._full_speed_warnings(change, current),
         *reassign._plan_warnings(change, current, running, None),

@@ -36,7 +36,9 @@ async def test_removal_records_the_voter_and_how_to_add_it_again(stage) -> None:
 
 @pytest.mark.parametrize("takes_effect", [False, True])
 async def test_new_disk_is_suggested_once_the_old_one_is_removed(stage, quorum, takes_effect) -> None:
-    quorum.silent_ms, quorum.other_disks, stage.admin.takes_effect = {103: DOWN_MS}, {103: 0}, takes_effect
+    quorum.silent_ms = {103: DOWN_MS}
+    quorum.other_disks = {103: 0}
+    stage.admin.takes_effect = takes_effect
     assert ["quorum add 103" in note for note in (await stage.do(REMOVE)).notes] == [True] * takes_effect
 
 
@@ -44,7 +46,8 @@ async def test_new_disk_is_suggested_once_the_old_one_is_removed(stage, quorum, 
     ("voters", "down", "warns", "refusals"), [(4, (), False, 0), (3, (), True, 0), (3, (102,), False, 1)]
 )
 async def test_plan_warns_if_no_voter_is_left_to_spare(stage, quorum, voters, down, warns, refusals) -> None:
-    quorum.voters, quorum.silent_ms = set(range(101, 101 + voters)), dict.fromkeys(down, DOWN_MS)
+    quorum.voters = set(range(101, 101 + voters))
+    quorum.silent_ms = dict.fromkeys(down, DOWN_MS)
     plan = await stage.plan(REMOVE)
     assert ("one more voter" in " ".join(plan.warnings)) is warns
     assert ["remove controller 102." in each.sentence for each in plan.refusals] == [True] * refusals

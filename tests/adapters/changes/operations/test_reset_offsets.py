@@ -193,7 +193,8 @@ async def test_only_a_consumer_group_is_checked_for_clients_that_undo_the_reset(
 @pytest.mark.parametrize("target", [499, 500, 501])
 async def test_share_group_proves_a_lost_reset_only_by_having_moved(stage: Stage, target) -> None:
     InMemoryCluster(stage.admin, end=1_000)
-    stage.groups.types["billing"], stage.offsets["orders", 0] = "share", 500
+    stage.groups.types["billing"] = "share"
+    stage.offsets["orders", 0] = 500
     stage.admin.link.breaks = {ApiKey.ALTER_SHARE_GROUP_OFFSETS}
     with pytest.raises(UnknownOutcomeError) if target == 500 else nullcontext():
         assert (await stage.do(ResetOffsets("billing", ResetTarget.OFFSET, target, FIRST))).is_done

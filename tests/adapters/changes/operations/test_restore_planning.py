@@ -23,7 +23,8 @@ from tests.support.backups import stored, write_backup
 from tests.support.decoded import decoded
 
 FOREVER = {"retention.ms": "-1"}
-APPEND, CREATE = {TIMESTAMP_TYPE: "LogAppendTime"}, {TIMESTAMP_TYPE: "CreateTime"}
+APPEND = {TIMESTAMP_TYPE: "LogAppendTime"}
+CREATE = {TIMESTAMP_TYPE: "CreateTime"}
 COMPACT = {"cleanup.policy": "compact"}
 GAP = {"partition": 0, "start": 1, "end": 2, "reason": "damaged"}
 

@@ -81,9 +81,11 @@ async def test_restore_succeeds_and_commits_offsets_only_if_the_target_has_lost_
     offsets = iter(bases)
 
     def acknowledge(batches: list[ProducerBatch]) -> None:
-        batches[0].is_acknowledged, batches[0].base_offset = True, next(offsets)
+        batches[0].base_offset = next(offsets)
+        batches[0].is_acknowledged = True
 
-    send, commit = AsyncMock(side_effect=acknowledge), AsyncMock(return_value=None)
+    send = AsyncMock(side_effect=acknowledge)
+    commit = AsyncMock(return_value=None)
     monkeypatch.setattr(Producer, "send", send)
     monkeypatch.setattr(restore_steps.RestoreRun, "_commit", commit)
     monkeypatch.setattr(restore_steps, "read_ranges", AsyncMock(return_value=[after]))
@@ -142,7 +144,8 @@ async def test_failed_switch_to_append_time_is_reported(result, has_failed, tmp_
 EMPTY = TopicState(TARGET, {"retention.ms": "-1"}, [OffsetRange(0, 0)])
 TIMEOUT = NoResponseError("timed out")
 CONFIRMED = ChangeEvidence(None, True)
-EXISTING, NEW = RestoreTarget(None), RestoreTarget(Mock())
+EXISTING = RestoreTarget(None)
+NEW = RestoreTarget(Mock())
 
 
 @pytest.fixture
@@ -201,7 +204,9 @@ async def test_target_is_checked_just_before_writing(
 async def test_failed_upload_is_an_outcome_if_the_cluster_may_have_changed(
     restore_to, upload, target, written, is_unknown
 ) -> None:
-    upload.run.side_effect, upload.written, upload.unknown = TIMEOUT, written, int(is_unknown)
+    upload.run.side_effect = TIMEOUT
+    upload.written = written
+    upload.unknown = int(is_unknown)
     evidence = await (await restore_to(target))._fill(EMPTY)
     assert evidence.is_unknown is is_unknown
     assert is_unknown or not evidence.is_complete
@@ -228,7 +233,8 @@ async def test_interrupted_restore_counts_the_records_in_flight(context, tmp_pat
 
 
 async def test_failed_upload_is_an_error_if_nothing_changed(restore_to, upload) -> None:
-    upload.run.side_effect, upload.written = TIMEOUT, 0
+    upload.run.side_effect = TIMEOUT
+    upload.written = 0
     with pytest.raises(NoResponseError):
         await (await restore_to(EXISTING))._fill(EMPTY)
 
@@ -262,7 +268,8 @@ async def test_only_two_different_ids_prove_a_recreated_topic(
     ],
 )
 async def test_outcome_counts_foreign_and_deleted_records(restore_to, first, end, counts, is_exact) -> None:
-    run, before = await restore_to(EXISTING), EMPTY._replace(ranges=[OffsetRange(3, 3)])
+    run = await restore_to(EXISTING)
+    before = EMPTY._replace(ranges=[OffsetRange(3, 3)])
     text = " ".join(run._offset_notes(before, [OffsetRange(first, end)], Mock(written=7, is_exact=is_exact)))
     assert re.findall(r"((?:up to|oldest) \S+) record", text) == counts
     assert ("read some again" in text) is (end > 10 and not is_exact)

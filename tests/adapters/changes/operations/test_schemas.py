@@ -419,7 +419,8 @@ def registration(registry, subject):
 async def test_deletion_through_an_alias_is_refused_and_names_the_target(
     server, registry, operator, statuses
 ):
-    server.beside["old-value"], server.statuses = {"alias": "orders-value"}, statuses
+    server.beside["old-value"] = {"alias": "orders-value"}
+    server.statuses = statuses
     with pytest.raises(RequestError, match="orders-value") as raised:
         await operator.plan(DeleteSchema(registry, "old-value"))
     assert (raised.value.name, server.changes) == ("SUBJECT_IS_ALIAS", [])

@@ -77,10 +77,8 @@ async def test_plan_is_outdated_if_it_would_overwrite_an_unseen_offset(
 
 @pytest.mark.parametrize("has_file", [False, True])
 def test_typed_offsets_are_added_to_those_of_the_file(worker, tmp_path, has_file) -> None:
-    saved, path = (
-        SetConnectorOffsets(worker, "sink", tuple(parse_offsets(["a:0=1"]))),
-        tmp_path / "offsets.json",
-    )
+    saved = SetConnectorOffsets(worker, "sink", tuple(parse_offsets(["a:0=1"])))
+    path = tmp_path / "offsets.json"
     path.write_text(json.dumps({"offsets": [each.document for each in saved.offsets]}))
     values = {
         "worker": worker,

@@ -27,7 +27,9 @@ FOR_AN_HOUR = SetLogLevel(1, REQUESTS, "DEBUG", 3_600_000)
 
 class Cluster:
     def __init__(self, admin: FakeAdmin, paths: ChangePaths) -> None:
-        self.admin, self.loggers, self.lock = admin, InMemoryLoggers(admin), WriteLock(is_locked=False)
+        self.admin = admin
+        self.loggers = InMemoryLoggers(admin)
+        self.lock = WriteLock(is_locked=False)
         self.executor = ChangeExecutor(
             admin,
             ConnectionConfig(),
@@ -113,7 +115,8 @@ async def test_reverting_a_temporary_log_level_is_retried_after_a_failure(
     message, is_failure = await fake.reports.get()
     assert is_failure
     assert message.endswith("To restore it, run: ktui broker log-level 1 root INFO")
-    fake.admin.on_change, fake.loggers.errors = None, {}
+    fake.admin.on_change = None
+    fake.loggers.errors = {}
     assert await fake.reports.get() == ("Restored root on broker 1 to INFO.", False)
     await fake.timers.finish()
 

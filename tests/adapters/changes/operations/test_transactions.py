@@ -209,8 +209,10 @@ RESTARTED = CoordinatorState(8, "Ongoing", (("payments", 0),), epoch=4, started_
 
 def fail_first_fence(fake: InMemoryTransactions, code: ErrorCode, *states: CoordinatorState) -> None:
     """Fail the first InitProducerId with `code`, and then report the next of `states` for each description."""
-    handlers, pending = fake.admin.link.responses, list(states)
-    init, describe = handlers[ApiKey.INIT_PRODUCER_ID], handlers[ApiKey.DESCRIBE_TRANSACTIONS]
+    handlers = fake.admin.link.responses
+    pending = list(states)
+    init = handlers[ApiKey.INIT_PRODUCER_ID]
+    describe = handlers[ApiKey.DESCRIBE_TRANSACTIONS]
 
     def describe_next(request: object) -> Mapping[str, object]:
         if pending:

@@ -65,7 +65,8 @@ async def test_response_is_the_only_evidence_before_kafka_4(stage, is_lost) -> N
 
 @pytest.mark.parametrize("release", ["3.9", "4.4"])
 async def test_polling_stops_once_there_is_nothing_more_to_learn(stage, release) -> None:
-    stage.admin.release, stage.admin.on_change = release, stage.admin.link.sent.clear
+    stage.admin.on_change = stage.admin.link.sent.clear
+    stage.admin.release = release
     await stage.do(UnregisterBroker(9))
     assert [api for api, _ in stage.admin.link.sent].count(ApiKey.DESCRIBE_CLUSTER) == 1
 

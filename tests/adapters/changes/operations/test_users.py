@@ -202,7 +202,8 @@ async def test_password_change_reports_the_failure_of_each_scram_mechanism(
 ) -> None:
     """The user has two mechanisms."""
     users.users["ann"] = dict.fromkeys(BOTH, (8192, OLD))
-    users.refused, own = "SCRAM-SHA-512", users.admin.link.request
+    own = users.admin.link.request
+    users.refused = "SCRAM-SHA-512"
 
     async def request(api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         reply = await own(api_key, version, body, is_flexible=is_flexible)

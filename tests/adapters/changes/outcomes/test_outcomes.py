@@ -72,7 +72,8 @@ class Run:
 
 def build_executor(name: str, directory: Path) -> tuple[ChangeExecutor, Change, FakeAdmin]:
     """Return an executor, the operation's example change, and a cluster prepared for it."""
-    example, admin = CASES[name], FakeAdmin()
+    example = CASES[name]
+    admin = FakeAdmin()
     example.prepare(admin)
     directory /= uuid4().hex  # An unfinished balance of an earlier trial would block this one.
     paths = ChangePaths(directory / "audit", directory / "deleted")
@@ -111,16 +112,21 @@ async def run(name: str, directory: Path, at: Mapping[int, Fault], after: str) -
         with patch.object(gate, "evaluate_evidence", judge):
             applying = operator.apply(plan, typed=plan.confirmation.expected, report=reports.append)
             outcome = await asyncio.wait_for(applying, INTERRUPT_AFTER_S if name in PAUSING else None)
-        state, message = outcome.state.value, " ".join((outcome.sentence, *outcome.notes))
+        state = outcome.state.value
+        message = " ".join((outcome.sentence, *outcome.notes))
     except TimeoutError:
         assert reports[-2].sentence.startswith("Paused: "), reports[-2]
-        state, message = "interrupted", reports[-1].sentence
+        message = reports[-1].sentence
+        state = "interrupted"
     except UnknownOutcomeError as error:
-        state, message = "unknown", str(error)
+        message = str(error)
+        state = "unknown"
     except (RequestError, GuardError) as error:
-        state, message = "refused", str(error)
+        message = str(error)
+        state = "refused"
     except AdapterError as error:
-        state, message = "not sent", str(error)
+        message = str(error)
+        state = "not sent"
     finally:
         faults.end()
     truth = faults.actual_state() + saved_run(plan)
@@ -199,7 +205,8 @@ def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_f
 @pytest.mark.thorough_except("create-topic", "delete-topic", "produce")
 @EVERY
 def test_reported_outcome_matches_the_cluster_state_if_random_steps_of_a_change_fail(trials: Trials) -> None:
-    steps, chance = trials.run_without_faults(), random.Random(trials.name)
+    steps = trials.run_without_faults()
+    chance = random.Random(trials.name)
     failures = []
     for _ in range(30):
         at = {step: chance.choice(list(Fault)) for step in range(1, steps + 5) if chance.random() < 0.3}

@@ -35,7 +35,8 @@ def test_amount_of_data_to_copy_is_unknown_if_no_broker_reports_the_partitions_s
 
 
 def test_reassignment_plan_warns_if_a_destination_would_become_the_fullest_broker() -> None:
-    moves, disks = {("orders", 0): (3, 2)}, {1: disk(None, 2048)}
+    moves = {("orders", 0): (3, 2)}
+    disks = {1: disk(None, 2048)}
     description = describe_copy_size(NOW, moves, disks, {1: 3_000, 2: 2_048, 3: 1_024})
     assert description[1:] == ("Broker 3 will store 3.0 KiB, more than broker 1 does now.",)
     assert describe_copy_size(NOW, moves, disks, {1: 9_000, 2: 2_048, 3: 1_024})[1:] == ()

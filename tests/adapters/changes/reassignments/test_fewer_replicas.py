@@ -53,7 +53,8 @@ async def test_replication_factor_below_min_isr_requires_the_ignore_min_isr_flag
     admin: FakeAdmin, operator_of: Callable[..., ChangeExecutor]
 ) -> None:
     prepare_orders(admin, "3.6", 2)
-    operator, change = operator_of(), Reassign({("orders", 0): (1,)})
+    operator = operator_of()
+    change = Reassign({("orders", 0): (1,)})
     with pytest.raises(GuardError, match="--ignore-min-isr"):
         await operator.apply(await operator.plan(change), typed="yes")
     assert admin.topics["orders"].partitions[0].replicas == (1, 2, 3)

@@ -134,7 +134,8 @@ def test_disk_limit_option_is_accepted_for_a_broker_drain_and_for_explicit_assig
 async def test_reassignment_sets_the_planned_log_directories_before_it_starts(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
-    link, operator = cluster.admin.link, operator_of()
+    link = cluster.admin.link
+    operator = operator_of()
     link.set_handler(ApiKey.ALTER_REPLICA_LOG_DIRS, lambda request: {"results": []})
     placement = PlacementPlan((Move(("orders", 0), (1, 2), (1, 3), 5, {3: "/b"}),), (), notes=("A note.",))
     plan = await operator.plan(Reassign({("orders", 0): (1, 3)}, placement=placement))

@@ -20,7 +20,8 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 ORDERS = ("orders", 0)
-NOW, MOVES = {ORDERS: (1, 2)}, {ORDERS: (2, 3)}
+NOW = {ORDERS: (1, 2)}
+MOVES = {ORDERS: (2, 3)}
 RATES = {LEADER_RATE: "5000", FOLLOWER_RATE: "5000"}
 
 
@@ -78,7 +79,8 @@ async def test_removing_a_throttle_restores_the_brokers_previous_rate(cluster: I
 async def test_removing_a_throttle_leaves_the_broker_unthrottled_if_its_previous_rate_was_unreadable(
     cluster: InMemoryCluster,
 ) -> None:
-    cluster.brokers, cluster.sensitive_configs = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
+    cluster.brokers = {"1": {LEADER_RATE: "777"}}
+    cluster.sensitive_configs = {LEADER_RATE}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
     (note,) = (await throttle.remove()).notes
@@ -159,7 +161,8 @@ async def test_failed_throttle_removal_suggests_the_clear_throttle_option(
 async def test_rate_of_an_existing_wildcard_throttle_is_restored_after_a_reassignment(
     cluster: InMemoryCluster,
 ) -> None:
-    cluster.moving, cluster.brokers = {ORDERS: ((3,), (1,))}, {"1": {LEADER_RATE: "777"}}
+    cluster.moving = {ORDERS: ((3,), (1,))}
+    cluster.brokers = {"1": {LEADER_RATE: "777"}}
     cluster.topics["orders"] = {LEADER_REPLICAS: "*"}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)

@@ -15,7 +15,8 @@ from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.changes.restores.target import find_conflicts
 from tests.support.backups import CREATED_MS, stored, write_backup
 
-REFUSED, REPORTED = [True], [False]
+REFUSED = [True]
+REPORTED = [False]
 LARGE = {"value": "x" * 5_000}
 HEX = {"value": random.Random(1).randbytes(2_500).hex()}
 """A record that gzip and zstd halve, and that snappy and lz4 cannot compress."""
@@ -64,7 +65,8 @@ OLD = {"timestamp": CREATED_MS - 5_000}
 async def test_suggested_config_fixes_resolve_all_conflicts_between_backup_and_target_topic(
     tmp_path: Path, record: dict[str, Any], source: str, target: str, expected: list[bool]
 ) -> None:
-    records, now_ms = [stored(0, **record), stored(1)], CREATED_MS + 1_000
+    records = [stored(0, **record), stored(1)]
+    now_ms = CREATED_MS + 1_000
     path = write_backup(tmp_path / "file", records, {"source_bytes": [5_100]}, configs=parse(source))
     backup = await verify_backup(path)
     findings = check_target(backup, parse(target), now_ms, allows_compaction=False)
@@ -76,7 +78,8 @@ async def test_suggested_config_fixes_resolve_all_conflicts_between_backup_and_t
 async def test_restore_is_refused_if_the_uncompressed_records_would_exceed_retention_bytes(
     tmp_path: Path,
 ) -> None:
-    configs, trailer = {"retention.bytes": "1000"}, {"source_bytes": [100], "source_compression": "zstd"}
+    configs = {"retention.bytes": "1000"}
+    trailer = {"source_bytes": [100], "source_compression": "zstd"}
     backup = await verify_backup(
         write_backup(tmp_path / "file", [stored(0, **LARGE)], trailer, configs=configs)
     )

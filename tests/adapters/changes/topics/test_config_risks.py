@@ -19,7 +19,8 @@ from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
-TOPIC, BROKER = ConfigOwner.topic("orders"), ConfigOwner.broker(1)
+TOPIC = ConfigOwner.topic("orders")
+BROKER = ConfigOwner.broker(1)
 TIERED = "remote.storage.enable"
 
 
@@ -86,7 +87,8 @@ async def test_disabling_tiered_storage_requires_the_name(
 async def test_deleting_the_remote_log_metadata_topic_requires_the_ignore_tiered_storage_flag(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
-    index, operator = "__remote_log_metadata", operator_of()
+    index = "__remote_log_metadata"
+    operator = operator_of()
     with_orders(admin)
     admin.put(index, ((1,),))
     for change in (DeleteTopic(index), DeleteTopics((DeleteTopic("orders"), DeleteTopic(index)))):

@@ -91,9 +91,12 @@ def test_built_batch_has_the_same_bytes_as_that_of_aiokafka() -> None:
         return None if size is None else chance.randbytes(size)
 
     for _ in range(20):
-        ours, theirs = BatchBuilder(), DefaultRecordBatchBuilder(2, 0, False, 7, 2, 40, 1 << 30)
+        ours = BatchBuilder()
+        theirs = DefaultRecordBatchBuilder(2, 0, False, 7, 2, 40, 1 << 30)
         for offset in range(chance.randint(1, 100)):
-            key, value, timestamp = some(), some(), chance.choice((0, NOW + chance.randint(-20_000, 20_000)))
+            key = some()
+            value = some()
+            timestamp = chance.choice((0, NOW + chance.randint(-20_000, 20_000)))
             headers = [(name, some()) for name in chance.choices(("", "h", "\0ü😀"), k=chance.randrange(3))]
             ours.append(key, value, headers, timestamp)
             theirs.append(offset, timestamp, key, value, headers)

@@ -49,7 +49,8 @@ def read(data: bytes) -> list[SampleRecord]:
 
 
 def random_record_set(chance: random.Random) -> bytes:
-    data, offset = b"", chance.randint(0, 1 << 40)
+    data = b""
+    offset = chance.randint(0, 1 << 40)
     for _ in range(chance.randint(1, 5)):
         kind = chance.choice([0, 1, 2, 2, 2])
         records = some_records(chance, offset, chance.randint(1, 40), has_headers=kind == 2)

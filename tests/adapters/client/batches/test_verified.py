@@ -44,11 +44,15 @@ def test_any_flipped_header_bit_costs_exactly_its_batch(codec: int, index: int) 
 
 @pytest.mark.parametrize("seed", range(3))
 def test_a_compacted_log_of_mixed_formats_is_intact_wherever_it_is_cut(seed: int) -> None:
-    chance, data, ends, offset = random.Random(seed), b"", {}, 3
+    chance = random.Random(seed)
+    data = b""
+    ends = {}
+    offset = 3
     for magic, codec in (0, 0), (0, 1), (1, 0), (1, 1), (2, 0), (2, 4), (2, 0):
         records = some_records(chance, offset, 4 if codec or magic == 2 else 1)
         data += batch(records, codec=codec) if magic == 2 else legacy(records, magic=magic, codec=codec)
-        ends[offset], offset = len(data), records[-1].offset + chance.choice([1, 30])
+        ends[offset] = len(data)
+        offset = records[-1].offset + chance.choice([1, 30])
     for cut in range(len(data) + 1):
         assert summary(data[:cut]) == ([base for base, end in ends.items() if end <= cut], [])
 

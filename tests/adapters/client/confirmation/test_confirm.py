@@ -179,7 +179,8 @@ def test_broker_that_learns_of_a_change_half_a_second_late_is_not_stale(cluster,
 def test_silent_witnesses_cost_one_short_wait(run, brokers, hung, dead, port, verdict, virtual_s):
     cluster = WiredCluster(brokers)
     cluster.create("t")
-    cluster.hung, cluster.unreachable = set(hung), set(dead)
+    cluster.hung = set(hung)
+    cluster.unreachable = set(dead)
 
     async def work():
         assert [await check(cluster) for _ in range(3)] == [(verdict, set())] * 3
@@ -281,7 +282,8 @@ def test_topic_that_a_witness_does_not_describe_stays_unconfirmed(cluster, run, 
 
 @pytest.mark.parametrize("fault", ["reject", "hang"])
 def test_witnesses_that_fail_the_login_neither_stall_nor_lock_out_the_bootstrap_broker(cluster, run, fault):
-    sasl_authenticate, respond = 36, cluster.respond
+    sasl_authenticate = 36
+    respond = cluster.respond
     cluster.versions |= {ApiKey.SASL_HANDSHAKE: VersionRange(1, 1), sasl_authenticate: VersionRange(0, 1)}
     properties = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=u\nsasl.password=p"
 
@@ -312,13 +314,16 @@ def test_witnesses_that_fail_the_login_neither_stall_nor_lock_out_the_bootstrap_
 )
 def test_plan_warns_if_its_offsets_rest_on_one_broker(cluster, run, change, dead):
     cluster.topics["t"][0].append([(b"k", b"v")] * 2)
-    cluster.coordinator, cluster.groups, cluster.unreachable = 1, {"g": {("t", 0): 0}}, dead
+    cluster.coordinator = 1
+    cluster.groups = {"g": {("t", 0): 0}}
+    cluster.unreachable = dead
     plan = run(cluster, lambda: ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target).plan(change))
     assert any("stale" in warning for warning in plan.warnings) is bool(dead)
 
 
 def test_group_offsets_come_from_the_current_coordinator(cluster, run):
-    cluster.coordinator, cluster.groups = 1, {"g": {("t", 0): 10}}
+    cluster.coordinator = 1
+    cluster.groups = {"g": {("t", 0): 10}}
     cluster.cut_off(1)
     cluster.groups["g"]["t", 0] = 40
     assert run(cluster, lambda: require_group(BrokerAdmin(cluster.pool), "g")).offsets == {("t", 0): 40}

@@ -21,7 +21,9 @@ from tests.adapters.client.connections.sasl_stubs import (
 )
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 
-MINUTE, HOUR, DAY = 60, 3_600, 86_400
+MINUTE = 60
+HOUR = 3_600
+DAY = 86_400
 
 
 class Cluster:

@@ -11,7 +11,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from tests.adapters.client.connections.stub import Responder, Stub
 
-HANDSHAKE, AUTHENTICATE = 17, 36
+HANDSHAKE = 17
+AUTHENTICATE = 36
 PLAIN = """
 security.protocol=SASL_PLAINTEXT
 sasl.mechanism=PLAIN

@@ -89,7 +89,8 @@ SAMPLES = [
 def test_valid_responses_decode_and_truncated_responses_are_rejected(
     api_key: int, version: int, values: dict[str, object]
 ) -> None:
-    codec, data = get_codec(ApiKey(api_key), version), response(api_key, version, values)
+    codec = get_codec(ApiKey(api_key), version)
+    data = response(api_key, version, values)
     codec.decode(data)
     for end in range(len(data)):
         with pytest.raises(ProtocolError):
@@ -108,7 +109,8 @@ def test_response_is_rejected_if_bytes_are_left_over_after_an_unexpected_null_ar
 
 
 def test_response_decoder_accepts_trailing_bytes_after_a_nullable_array() -> None:
-    codec, with_null_entries = get_codec(ApiKey.DESCRIBE_CLIENT_QUOTAS, 1), bytes(9)
+    codec = get_codec(ApiKey.DESCRIBE_CLIENT_QUOTAS, 1)
+    with_null_entries = bytes(9)
     assert codec.decode(with_null_entries + b"\0").entries is None
 
 
@@ -116,7 +118,8 @@ def test_response_decoder_accepts_trailing_bytes_after_a_nullable_array() -> Non
 def test_corrupted_responses_decode_or_raise_a_protocol_error(
     api_key: int, version: int, values: dict[str, object]
 ) -> None:
-    codec, data = get_codec(ApiKey(api_key), version), response(api_key, version, values)
+    codec = get_codec(ApiKey(api_key), version)
+    data = response(api_key, version, values)
     rng = random.Random(api_key)
     refused = 0
     for _ in range(400):

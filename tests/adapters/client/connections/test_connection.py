@@ -65,7 +65,9 @@ async def respond_with_http(reader: asyncio.StreamReader, writer: asyncio.Stream
 @pytest.fixture
 def silent_name_server(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
     """Lookups of names under `.silent` hang until the test ends."""
-    real, release, lookups = socket.getaddrinfo, threading.Event(), list[str]()
+    real = socket.getaddrinfo
+    release = threading.Event()
+    lookups = list[str]()
 
     def getaddrinfo(host: str, *args: object, **options: int) -> object:
         if host.endswith(".silent") and not options.get("flags"):
@@ -96,7 +98,8 @@ async def test_connection_fails_with_a_dns_timeout_if_the_dns_server_does_not_re
 async def test_hung_dns_lookup_does_not_block_connections_to_other_hosts(
     silent_name_server: list[str],
 ) -> None:
-    stub, connector = Stub(), ConnectionOpener(PLAINTEXT)
+    stub = Stub()
+    connector = ConnectionOpener(PLAINTEXT)
     async with running(stub):
         slow = [
             asyncio.ensure_future(connector.open(Address("b.silent", 9092), timeout_s=0.3)) for _ in range(50)

@@ -178,7 +178,8 @@ async def test_oauth_token_that_arrives_after_a_connect_timeout_is_used_for_the_
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
-    is_due, handle_post = threading.Event(), endpoint.do_POST
+    is_due = threading.Event()
+    handle_post = endpoint.do_POST
     monkeypatch.setattr(endpoint, "do_POST", lambda self: (is_due.wait(), handle_post(self)))
     node = stub(verdict())
     async with running(node):
@@ -253,7 +254,8 @@ async def test_client_secret_is_not_sent_to_a_redirect_target(
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     with another_endpoint() as other:
-        endpoint.reply, endpoint.moved_to = (302, b""), other.url
+        endpoint.reply = (302, b"")
+        endpoint.moved_to = other.url
         reason = await refusal(stub(verdict()), oauth(endpoint.url))
         assert "HTTP 302 Found; ktui does not follow redirects" in reason
         assert other.received == []

@@ -186,7 +186,8 @@ async def test_next_connection_succeeds_after_an_attempt_is_cancelled_at_the_end
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A socket that is closed under its transport makes every later connection with that descriptor fail."""
-    stub, connection_made = Stub(tls=server()), FrameReader.connection_made
+    stub = Stub(tls=server())
+    connection_made = FrameReader.connection_made
     async with running(stub):
         opening = asyncio.ensure_future(connector(TRUST).open(stub.address, timeout_s=5))
         handshakes: list[asyncio.Task[Any] | None] = []

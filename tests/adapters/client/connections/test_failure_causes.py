@@ -128,7 +128,9 @@ async def test_connection_attempts_are_logged_only_when_a_node_goes_down_or_come
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     caplog.set_level(logging.INFO, "ktui.adapters.client.connections.attempt")
-    stub, network, opener = Stub(), NetworkMeter(), ConnectionOpener(PLAINTEXT)
+    stub = Stub()
+    network = NetworkMeter()
+    opener = ConnectionOpener(PLAINTEXT)
 
     async def connect_three_times() -> None:
         for _ in range(3):

@@ -27,7 +27,8 @@ class Reception:
         while data:
             buffer = self.intake.get_buffer(-1)
             count = min(piece, len(buffer), len(data))
-            buffer[:count], data = data[:count], data[count:]
+            buffer[:count] = data[:count]
+            data = data[count:]
             self.intake.buffer_updated(count)
 
 
@@ -52,7 +53,8 @@ async def test_large_response_frames_reuse_recycled_buffers(piece: int) -> None:
     bodies = [
         bytes([number]) * size for number, size in enumerate((300_000, 299_990, 300_005, 70_000, 400_000))
     ]
-    reception, taken = Reception(most=1 << 20), []
+    reception = Reception(most=1 << 20)
+    taken = []
     for body in bodies:
         reception.receive(framed(body), piece)
         memory = reception.frames.pop().take_buffer(10)

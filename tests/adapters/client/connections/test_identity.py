@@ -124,7 +124,8 @@ async def test_dedicated_connection_fails_if_the_broker_belongs_to_another_clust
 
 
 async def test_broker_selection_skips_brokers_of_another_cluster() -> None:
-    ours, other = broker("A"), broker("B")
+    ours = broker("A")
+    other = broker("B")
     async with pool_of(ours, advertised=other) as pool:
         await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
     assert ours.keys().count(CREATE_TOPICS) == 1
@@ -159,7 +160,8 @@ async def test_only_one_of_two_simultaneous_connections_to_different_clusters_is
 
 
 async def test_bootstrap_server_is_skipped_if_its_cluster_id_differs_from_the_configured_id() -> None:
-    other, ours = broker("B"), broker("A")
+    other = broker("B")
+    ours = broker("A")
     async with pool_of(other, ours, expected="A") as pool:
         await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
     assert (other.keys(), ours.keys()) == ([METADATA], [METADATA, CREATE_TOPICS])
@@ -214,7 +216,8 @@ async def test_only_read_requests_are_sent_to_a_controller_whose_cluster_id_is_u
 
 
 async def test_expected_cluster_id_comes_from_a_broker_even_if_a_controller_was_reached_first() -> None:
-    ours, other = broker("A"), controller("B")
+    ours = broker("A")
+    other = controller("B")
     async with running(other), pool_of(ours) as pool:
         log = pool.link(other.address, Lane.LOG, timeout_s=PATIENCE_S)
         await log.versions()

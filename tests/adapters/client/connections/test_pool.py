@@ -295,7 +295,8 @@ async def test_closing_the_pool_also_closes_dedicated_connections() -> None:
 
 
 async def test_connection_pool_follows_a_broker_to_its_new_address() -> None:
-    old, new = responding_stub(b"old"), responding_stub(b"new")
+    old = responding_stub(b"old")
+    new = responding_stub(b"new")
     async with running(new), pool_of() as pool, running(old):
         pool.learn({1: old.address})
         link = pool.link(1, Lane.READ, timeout_s=5)
@@ -332,7 +333,8 @@ async def test_error_names_the_broker_whose_advertised_address_does_not_resolve(
 async def test_suggested_address_override_uses_the_bootstrap_address_if_there_is_only_one_broker(
     brokers: int,
 ) -> None:
-    bootstrap, gone = responding_stub(), responding_stub()
+    bootstrap = responding_stub()
+    gone = responding_stub()
     await gone.start()
     await gone.stop()
     async with pool_of(bootstrap) as pool:
@@ -345,7 +347,8 @@ async def test_suggested_address_override_uses_the_bootstrap_address_if_there_is
 
 
 async def test_error_names_the_broker_whose_advertised_address_refuses_connections() -> None:
-    bootstrap, gone = responding_stub(), responding_stub()
+    bootstrap = responding_stub()
+    gone = responding_stub()
     await gone.start()
     await gone.stop()
     async with pool_of(bootstrap) as pool:
@@ -359,7 +362,8 @@ async def test_error_names_the_broker_whose_advertised_address_refuses_connectio
 
 
 async def test_stopped_broker_that_was_reachable_before_is_not_reported_as_wrongly_advertised() -> None:
-    bootstrap, broker = responding_stub(), responding_stub()
+    bootstrap = responding_stub()
+    broker = responding_stub()
     async with pool_of(bootstrap) as pool:
         await broker.start()
         await send_raw_request(pool.bootstrap_link(Lane.READ, timeout_s=5))

@@ -52,7 +52,8 @@ class Client:
 async def test_corrected_truststore_is_picked_up_after_the_reload_interval_or_a_manual_retry(
     tmp_path: Path, is_requested: bool
 ) -> None:
-    truststore, node = tmp_path / "ca.pem", Stub(tls=server())
+    truststore = tmp_path / "ca.pem"
+    node = Stub(tls=server())
     truststore.write_text(
         "-----BEGIN CERT" + (CERTIFICATES / "client.pem").read_text().split("-----BEGIN CERT")[1]
     )
@@ -73,7 +74,8 @@ async def test_corrected_truststore_is_picked_up_after_the_reload_interval_or_a_
 async def test_token_rejected_three_times_is_not_sent_again_until_the_token_file_changes(
     tmp_path: Path,
 ) -> None:
-    token, node = tmp_path / "token", stub(lambda request: verdict(0 if b"renewed" in request.tail else 58))
+    token = tmp_path / "token"
+    node = stub(lambda request: verdict(0 if b"renewed" in request.tail else 58))
     token.write_text("expired")
     client = Client(oauth(token.as_uri()))
     async with running(node):
@@ -93,10 +95,8 @@ async def test_rejected_oauth_token_is_refetched_only_if_the_rejection_came_from
     has_sasl: bool, is_broker: bool, fetches: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
-    broker, other = (
-        stub(verdict()),
-        stub(verdict(58), handshake=None if has_sasl else handshake_response(error=34)),
-    )
+    broker = stub(verdict())
+    other = stub(verdict(58), handshake=None if has_sasl else handshake_response(error=34))
     with another_endpoint() as issuer:
         client = Client(oauth(issuer.url))
         async with running(broker, other):
@@ -117,7 +117,8 @@ async def test_rejected_oauth_token_is_refetched_only_if_the_rejection_came_from
 async def test_token_that_expires_during_the_login_is_renewed_once_without_a_backoff(
     lifetimes_s, failure, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    now, expiries = 1_800_000_000, []
+    now = 1_800_000_000
+    expiries = []
 
     def fetch(*_):
         lifetime_s = lifetimes_s[len(expiries)]
@@ -131,7 +132,8 @@ async def test_token_that_expires_during_the_login_is_renewed_once_without_a_bac
 
     monkeypatch.setattr(time, "time", lambda: now)
     monkeypatch.setattr(TokenSource, "_fetch", fetch)
-    node, client = stub(respond_after_ten_seconds), Client(oauth(f"http://{closed_port()}"))
+    node = stub(respond_after_ten_seconds)
+    client = Client(oauth(f"http://{closed_port()}"))
     async with running(node):
         assert await client.failure(node) is failure
         assert node.keys().count(AUTHENTICATE) == len(lifetimes_s)
@@ -142,7 +144,8 @@ async def test_token_that_expires_during_the_login_is_renewed_once_without_a_bac
 async def test_timeout_waiting_for_the_kdc_is_reported_as_a_kerberos_failure(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    is_over, node = threading.Event(), stub(verdict(), handshake=handshake_response("GSSAPI"))
+    is_over = threading.Event()
+    node = stub(verdict(), handshake=handshake_response("GSSAPI"))
 
     def wait_for_kdc(*_: object) -> Iterator[tuple[bytes, bool]]:
         yield b"", is_over.wait(PATIENCE_S)

@@ -168,7 +168,8 @@ async def test_pool_opens_a_second_connection_if_a_hung_request_blocks_the_first
 
 
 async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -> None:
-    link, stub = SlowLink(rtt_s=0.3), Stub(responses={METADATA: lambda each: each.tail[-1:]})
+    link = SlowLink(rtt_s=0.3)
+    stub = Stub(responses={METADATA: lambda each: each.tail[-1:]})
     async with pool_via_link(link, stub) as pool:
         pool.shares_connections = True
         node = pool.link(1, Lane.READ, timeout_s=PATIENCE_S)
@@ -260,7 +261,8 @@ async def test_requests_queued_for_a_shared_connection_do_not_time_out_during_sl
 
 @pytest.mark.parametrize("lane", [Lane.TAIL, Lane.FETCH])
 async def test_a_burst_of_reads_takes_one_round_trip(lane: Lane) -> None:
-    link, body = SlowLink(rtt_s=0.3), bytes(100_000)
+    link = SlowLink(rtt_s=0.3)
+    body = bytes(100_000)
     async with pool_via_link(link, responding_stub(body)) as pool:
         with burst():
             assert await asyncio.gather(*(read(pool, lane, PATIENCE_S) for _ in range(3))) == [body] * 3

@@ -67,7 +67,8 @@ async def test_revoked_password_is_tried_at_most_three_times_even_while_another_
         waiting = asyncio.create_task(connect(cluster, hung))
         await wait_for_request(hung, AUTHENTICATE)
         await asyncio.gather(*(connect(cluster, node) for node in healthy))
-        cluster.now, cluster.password = MINUTE, "new"
+        cluster.now = MINUTE
+        cluster.password = "new"
         await asyncio.gather(*(connect(cluster, node, Lane.BULK) for node in healthy), return_exceptions=True)
         assert 1 <= len(cluster.refused) <= 3
         waiting.cancel()
@@ -113,7 +114,8 @@ async def test_metadata_connection_authenticates_before_queued_bulk_connections(
     hung = cluster.nodes[0]
     del hung.responses[AUTHENTICATE]
     async with cluster.reached_by(login("old")), asyncio.timeout(PATIENCE_S):
-        calls, attempts = [], cluster.pool.network.attempts.values()
+        calls = []
+        attempts = cluster.pool.network.attempts.values()
         for node, lane in zip(cluster.nodes, (Lane.BULK, Lane.BULK, Lane.READ), strict=True):
             calls.append(asyncio.create_task(connect(cluster, node, lane)))
             while sum(each.step is ConnectStep.SASL for each in attempts) < len(calls):  # noqa: ASYNC110

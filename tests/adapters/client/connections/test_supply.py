@@ -13,7 +13,8 @@ from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 
 
 async def test_acquiring_a_connection_after_the_deadline_raises_the_error_of_the_last_attempt() -> None:
-    address, back_off = Address("127.0.0.1", 9092), Backoff(lambda: 0.0)
+    address = Address("127.0.0.1", 9092)
+    back_off = Backoff(lambda: 0.0)
     silence = ConnectError(str(address), ConnectStep.TLS, "no response within 10 s", FailureKind.TIMEOUT)
 
     async def hang(address: Address, timeout_s: float) -> NoReturn:

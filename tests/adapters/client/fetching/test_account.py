@@ -31,7 +31,8 @@ def test_account_of_every_range_matches_the_kinds_of_its_offsets() -> None:
         ("rcr", legacy(records(13, 15), magic=1, codec=1)),
         ("rc", batch(records(16), last=17)),
     ]
-    kinds, data = "".join(kind for kind, _ in log), b"".join(part for _, part in log)
+    kinds = "".join(kind for kind, _ in log)
+    data = b"".join(part for _, part in log)
     batches = read_batches(data, 0, len(data)).batches
     visible = [one for one in batches if kinds[one.base_offset] == "r"]
     for start, stop in combinations(range(len(kinds) + 1), 2):

@@ -44,7 +44,8 @@ every_codec = pytest.mark.parametrize("codec", CODECS.values(), ids=CODECS)
 
 def filled(codec: int = 0, segments: int = 1) -> tuple[SegmentCluster, FakePartition]:
     """Write segments of twelve batches, which have an index entry with any codec."""
-    cluster, chance = SegmentCluster(), random.Random(codec)
+    cluster = SegmentCluster()
+    chance = random.Random(codec)
     (log,) = cluster.create(TOPIC)
     for base in range(0, END * segments, 10):
         if base and base % END == 0:

@@ -54,7 +54,8 @@ def write_history(log: FakePartition, chance: random.Random, steps: int = 30) ->
 @pytest.mark.thorough_except("[0-2]")
 @pytest.mark.parametrize("seed", range(40))
 def test_compaction_transactions_and_legacy_formats_are_never_damage(seed: int, monkeypatch) -> None:
-    chance, cluster = random.Random(seed), SegmentCluster(looks_ahead=False)
+    chance = random.Random(seed)
+    cluster = SegmentCluster(looks_ahead=False)
     (log,) = cluster.create(TOPIC)
     kinds = write_history(log, chance)
     cluster.max_bytes = [1 << 20, 1, chance.randrange(100, 3_000)][seed % 3]
@@ -113,7 +114,8 @@ def test_an_event_between_any_two_fetches_is_not_damage(fetches: int, event: str
 
 
 def test_partitions_share_their_probes(monkeypatch) -> None:
-    one, many = with_holes(), with_holes(partitions=20)
+    one = with_holes()
+    many = with_holes(partitions=20)
     assert [len(run_virtual(tailed(cluster), monkeypatch)[1]) for cluster in (one, many)] == [30, 600]
     assert len(many.fetches) == len(one.fetches)
 
@@ -208,7 +210,9 @@ class ColdCluster(LogCluster):
 
     def __init__(self, fields: dict[str, object], cold_s: float) -> None:
         super().__init__()
-        self._fields, self._cold_s, self._ready_at = fields, cold_s, None
+        self._fields = fields
+        self._cold_s = cold_s
+        self._ready_at = None
 
     def _read(self, broker, name, wanted, request):
         now = asyncio.get_running_loop().time()
@@ -256,7 +260,8 @@ class DistantCluster(SegmentCluster):
 def test_a_hole_between_segments_costs_one_round_trip_and_few_bytes(
     batches: int, value_bytes: int, hole: int, name: str, monkeypatch
 ) -> None:
-    cluster, segments = DistantCluster(), 6
+    cluster = DistantCluster()
+    segments = 6
     (log,) = cluster.create(TOPIC)
     for _ in range(segments):
         log.append_gap(10)

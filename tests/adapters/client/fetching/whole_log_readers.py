@@ -48,7 +48,8 @@ def _named_offsets(messages) -> set[int]:
 
 async def stream(cluster: LogCluster, fetch_bytes: int = 1 << 20, start: int = 0) -> Result:
     reader = PartitionReader(cluster.client, cluster.topic(TOPIC), read_committed=True)
-    log, records = cluster.topics[TOPIC][0], []
+    log = cluster.topics[TOPIC][0]
+    records = []
     source = RecordStream(
         reader, 0, range(max(start, log.log_start), log.high_watermark), fetch_bytes=fetch_bytes
     )
@@ -66,7 +67,9 @@ async def tailed(cluster: LogCluster, start=EARLIEST, **options):
 async def tail(cluster: LogCluster, **options) -> Result:
     view, records = await tailed(cluster, **options)
     _checked(records)
-    gaps, account, (place,) = _named_offsets(view.notes), view.account, view.places
+    gaps = _named_offsets(view.notes)
+    account = view.account
+    (place,) = view.places
     assert [gap.kind for gap in account.gaps] == (["corrupt"] if gaps else [])
     assert (account.offsets.unreadable, sum(account.offsets)) == (len(gaps), place.end - place.start)
     return Result(view.counts.seen, gaps)

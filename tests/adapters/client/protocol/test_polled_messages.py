@@ -85,7 +85,8 @@ def test_codecs_for_polling_requests_support_every_api_version_that_kio_does() -
 
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
 def test_polling_request_encoders_produce_the_same_bytes_as_the_kio_library(key: int, version: int) -> None:
-    request, rng = load_request_schema(key, version), random.Random(version)
+    request = load_request_schema(key, version)
+    rng = random.Random(version)
     assert (
         MESSAGES_BY_API_KEY[key].flexible_from <= version
         if request.__flexible__
@@ -100,7 +101,8 @@ def test_polling_request_encoders_produce_the_same_bytes_as_the_kio_library(key:
 
 @pytest.mark.parametrize(("key", "version"), RESPONSES)
 def test_polling_response_decoders_return_the_same_values_as_the_kio_library(key: int, version: int) -> None:
-    response, rng = load_response_schema(key, version), random.Random(version)
+    response = load_response_schema(key, version)
+    rng = random.Random(version)
     for _ in range(20):
         data = written(random_entity(response, rng))
         decoded = MESSAGES_BY_API_KEY[key].decode(version, data)

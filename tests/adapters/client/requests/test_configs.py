@@ -34,7 +34,8 @@ async def test_topic_configs_are_described_in_batches_with_per_topic_errors() ->
     results = await describe_topic_configs(link, ["a", "b", "c"], ["min.insync.replicas"], batch=2)
     value = results["a"]["min.insync.replicas"]  # type: ignore[index]
     assert (value.value, value.source, value.type) == ("2", ConfigSource.TOPIC, ConfigType.INT)
-    denied, gone = results["b"], results["c"]
+    denied = results["b"]
+    gone = results["c"]
     assert isinstance(denied, AuthorizationError)
     assert str(denied) == "needs DescribeConfigs on topic b"
     assert isinstance(gone, RequestError)

@@ -81,11 +81,13 @@ def fill_randomly(log: FakePartition, rng: random.Random) -> None:
 
 @pytest.mark.parametrize("seed", range(4))
 async def test_offset_lookup_by_time_matches_a_full_log_scan(cluster: LogCluster, seed: int) -> None:
-    rng, logs = random.Random(seed), cluster.create("orders", 12)
+    rng = random.Random(seed)
+    logs = cluster.create("orders", 12)
     for log in logs:
         fill_randomly(log, rng)
         log.leader = rng.choice([1, 2])
-    shared, false_misses = new_lookup(cluster), 0
+    shared = new_lookup(cluster)
+    false_misses = 0
     for at_ms in rng.sample(range(750), 12):
         lookup = rng.choice([shared, new_lookup(cluster)])
         results = await lookup.find([("orders", index) for index in range(len(logs))], at_ms)
@@ -237,7 +239,9 @@ async def test_lookup_by_time_finds_the_remaining_records_if_a_remote_segment_is
     ):
         log.append_at(*timestamps)
         log.roll()
-    log.log_start, log.local_start, log.remote_read_s = 1, 4, 0
+    log.log_start = 1
+    log.local_start = 4
+    log.remote_read_s = 0
     results = await new_lookup(cluster).find_including_tiered({KEY: OffsetRange(1, log.high_watermark)}, 500)
     expected = next((record for record in log.records() if record[1] >= 500), None)
     assert (None if isinstance(results[KEY], NoRecord) else results[KEY]) == expected

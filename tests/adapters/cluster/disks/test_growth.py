@@ -15,7 +15,9 @@ GIB = 1024**3
 
 def full_in(free_at: Callable[[float], float], seconds: float, every_s: float = 30.0) -> float | None:
     """Return the forecast after polling the disk for this many seconds."""
-    growth, at, forecast = DiskGrowth(), 0.0, None
+    growth = DiskGrowth()
+    at = 0.0
+    forecast = None
     while at <= seconds:
         (forecast,) = growth.forecast(1, [LogDirUsage("/a", None, 1_000 * GIB, int(free_at(at) * GIB))], at)
         at += every_s

@@ -28,7 +28,8 @@ from tests.tui.builders import NOW, broker, partition, topic
 
 ORDERS = with_isr("orders")
 SOLO = topic("solo", [partition(0, (3,)), partition(1, (2,))])
-ON_OLD_DISK, ON_NEW_DISK = [replica(3, OLD_DISK)], [replica(3, NEW_DISK)]
+ON_OLD_DISK = [replica(3, OLD_DISK)]
+ON_NEW_DISK = [replica(3, NEW_DISK)]
 BOTH_LISTED = [replica(3, OLD_DISK, age_s=20), *ON_NEW_DISK]
 KEY = "broker-disk-replaced:3"
 

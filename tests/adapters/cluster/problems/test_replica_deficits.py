@@ -21,7 +21,8 @@ from tests.tui.builders import NOW, large, quorum, without_broker_2
 @pytest.fixture
 def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """Record the number of topics in each counting call."""
-    calls, original = list[int](), replica_deficits._count_topic_deficits
+    calls = list[int]()
+    original = replica_deficits._count_topic_deficits
 
     def count(topics: object) -> replica_deficits.DeficitCounts:
         some: list[Topic] = list(topics)  # type: ignore[call-overload]
@@ -33,7 +34,8 @@ def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
 
 
 def test_under_replicated_partitions_are_recounted_only_where_topics_changed(counted: list[int]) -> None:
-    seen, watch = without_broker_2(large(1_000, 2)), ProblemDetector()
+    seen = without_broker_2(large(1_000, 2))
+    watch = ProblemDetector()
     watch.check(seen, now=NOW)
     before = Counter(counted)
     first = next(iter(seen.topics))
@@ -51,7 +53,8 @@ def test_down_broker_check_is_not_rerun_if_only_the_quorum_state_changes(
         yield from check_down_brokers(snapshot)
 
     monkeypatch.setattr(problem_detector, "CLUSTER_CHECKS", (rule,))
-    seen, watch = without_broker_2(large(10, 2)), ProblemDetector()
+    seen = without_broker_2(large(10, 2))
+    watch = ProblemDetector()
     for epoch in range(3):
         view = watch.check(replace(seen, quorum=quorum(epoch=epoch)), now=NOW)
         assert [problem.key for problem in view.counted_problems] == ["broker-missing:2"]
@@ -64,7 +67,8 @@ def test_missing_replicas_are_counted_in_full_after_an_earlier_count_failed_midw
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Neither is a count that another thread has only started."""
-    topics, original = without_broker_2(large(1_000, 2)).topics, replica_deficits.count_chunk_deficits
+    topics = without_broker_2(large(1_000, 2)).topics
+    original = replica_deficits.count_chunk_deficits
     left = iter(range(len(topics.chunks) - 1))
 
     def count(chunk: TopicChunk) -> replica_deficits.DeficitCounts:

@@ -136,7 +136,8 @@ def test_broker_is_said_to_catch_up_only_after_progress() -> None:
 def test_leader_of_the_last_partitions_to_catch_up_is_not_isolated(
     history: list[tuple[int, int]], expected: set[str]
 ) -> None:
-    detector, brokers = ProblemDetector(), network(lambda *link: False, size=4).brokers
+    detector = ProblemDetector()
+    brokers = network(lambda *link: False, size=4).brokers
     for counts in history:
         topics = (
             topic(

@@ -65,7 +65,8 @@ def test_advice_is_to_start_a_missing_broker_only_if_it_has_stopped_fetching_met
 def test_missing_broker_is_not_assumed_to_be_unregistered_if_it_might_only_be_fenced(
     lists_fenced_brokers: bool,
 ) -> None:
-    registry, listed = BrokerRegistry(), [broker(1), broker(2, BrokerState.MISSING)]
+    registry = BrokerRegistry()
+    listed = [broker(1), broker(2, BrokerState.MISSING)]
     if lists_fenced_brokers:
         registry.keep_only([1, 2])
 

@@ -22,7 +22,9 @@ def with_broker_1_silent(*topics: Topic) -> stalls.Stalls:
 
 
 def test_writable_partitions_count_as_stalled_if_an_unresponsive_broker_is_in_the_isr() -> None:
-    chance, topics, expected = random.Random(1), [], {}
+    chance = random.Random(1)
+    topics = []
+    expected = {}
     for name, min_isr in (("a", 1), ("b", 2), ("c", 2)):
         assignments = [chance.sample(range(1, 9), chance.randint(2, 5)) for _ in range(200)]
         rows = [partition(index, ids, ids[: chance.randint(1, 5)]) for index, ids in enumerate(assignments)]

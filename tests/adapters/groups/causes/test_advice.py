@@ -51,10 +51,8 @@ def test_churn_does_not_name_an_empty_partition_or_a_topic_without_commits() -> 
 
 @pytest.mark.parametrize("count", [1, 2])
 def test_evicted_consumer_that_stopped_on_several_partitions_may_have_hung(count: int) -> None:
-    moves, rosters = (
-        commits(5, 0.5, until=NOW - 400),
-        (Roster(NOW - 900, {"m": "app"}), Roster(NOW - 100, {})),
-    )
+    moves = commits(5, 0.5, until=NOW - 400)
+    rosters = (Roster(NOW - 900, {"m": "app"}), Roster(NOW - 100, {}))
     parts = (part(index, moves=moves, end=350, unread=unread(150, 401), owner=None) for index in range(count))
 
     found = [each for each in diagnose_lag(group(*parts, rosters=rosters)) if each.cause == "stuck-record"]
@@ -64,7 +62,8 @@ def test_evicted_consumer_that_stopped_on_several_partitions_may_have_hung(count
 
 @pytest.mark.parametrize(("committed_s", "is_named"), [(600, True), (3, False)])
 def test_off_by_one_is_named_as_a_possibility_if_the_producer_clock_is_ahead(committed_s, is_named) -> None:
-    moves, record = commits(5, 0.5, until=NOW - committed_s), unread(150, committed_s - 1)
+    moves = commits(5, 0.5, until=NOW - committed_s)
+    record = unread(150, committed_s - 1)
     text = no_cause_message(group(*(part(index, moves=moves, end=151, unread=record) for index in (0, 1))))
 
     assert ("instead of the next one" in text, "plus one" in text) == (is_named, False)

@@ -60,7 +60,8 @@ def test_last_20_commits_of_a_group_are_kept_however_old_they_are() -> None:
 
 
 def test_group_member_history_stays_bounded_while_members_flap() -> None:
-    members, found = MemberHistory(), set()
+    members = MemberHistory()
+    found = set()
     for number in range(5_000):
         one = Member(f"m-{number}", None, "reader", "10.0.0.1", {})
         members.take(10.0 * number, GroupDescription("g", "Stable", (one,), "range"))

@@ -66,7 +66,8 @@ async def poll_group(broker: Coordinator) -> GroupFacts:
 
 
 async def test_absence_of_the_group_is_confirmed_once_and_not_at_every_poll() -> None:
-    broker, requests = Coordinator([]), []
+    broker = Coordinator([])
+    requests = []
     respond = broker.responses[LIST]
     broker.responses[LIST] = lambda request: requests.append(request) or respond(request)
     async with running(broker):

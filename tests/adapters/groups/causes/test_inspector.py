@@ -128,7 +128,8 @@ async def test_unread_record_behind_many_aborted_transactions_still_counts_as_la
     log.append([(b"unread", b"v")])
     there = ClusterSnapshot(topics=TopicMap.of([cluster.topic(TOPIC)]))
     facts = replace(PART, committed=0, end=log.high_watermark, stable=log.last_stable)
-    closer, fetches = PartitionInspector(cluster.pool, timeout_s=5), set()
+    closer = PartitionInspector(cluster.pool, timeout_s=5)
+    fetches = set()
     for _ in range(2):
         (part,), unknown = await closer.inspect(there, [facts], None)
         assert part.lag == log.high_watermark

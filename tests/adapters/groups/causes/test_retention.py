@@ -98,7 +98,8 @@ def test_jump_over_records_that_outlived_the_commit_is_no_loss(starts) -> None:
 
 @pytest.mark.parametrize(("returned_s", "count"), [(10, 0), (-10, 1)], ids=["reset", "restart"])
 def test_jump_while_the_members_are_stopped_is_a_reset(returned_s, count) -> None:
-    jump, members = Jump(NOW - 50, 50, 805, 5.0), {"m": "client"}
+    jump = Jump(NOW - 50, 50, 805, 5.0)
+    members = {"m": "client"}
     rosters = (Roster(NOW - 600, members), Roster(NOW - 200, {}), Roster(jump.at + returned_s, members))
     facts = group(part(committed=850, start=800, end=850, jump=jump), rosters=rosters)
 
@@ -123,7 +124,8 @@ def test_possible_loss_does_not_replace_the_lag() -> None:
     ids=["light traffic", "after a pause", "after a large jump"],
 )
 def test_few_records_between_regular_commits_raise_no_doubt(steps, every_s, expected) -> None:
-    history, offsets = GroupPartitionHistory(0.0), [0, *accumulate(steps)]
+    history = GroupPartitionHistory(0.0)
+    offsets = [0, *accumulate(steps)]
     history.take_past(OffsetMove(NOW - 600 + every_s * number, each) for number, each in enumerate(offsets))
     end = offsets[-1]
     facts = group(part(moves=history.moves, start=end, end=end, jump=history.jumps.over(end, NOW)))

@@ -21,7 +21,8 @@ from tests.adapters.groups.causes.fact_builders import (
 def test_consumer_that_was_slow_and_then_stopped_is_no_longer_diagnosed_as_slow(
     watched_s: int, expected: set[LagCause]
 ) -> None:
-    owner, parts = member("reader", 0, 1, 2), []
+    owner = member("reader", 0, 1, 2)
+    parts = []
     for index in range(3):
         moves = commits(5, 2, for_s=100, until=NOW - 180 - 2 * index)
         left = unread(moves[-1].offset, 290)

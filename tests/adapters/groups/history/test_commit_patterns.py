@@ -90,7 +90,8 @@ def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) ->
 
 
 def test_commit_history_is_read_at_most_twice_per_consumer_stall() -> None:
-    turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
+    turns = CommitPatternQueue()
+    stands = detail(None, 40.0, Stall(20.0))
 
     def next_to_read(one: GroupDetail) -> str | None:
         turns.offer([one])
@@ -116,7 +117,8 @@ async def test_failed_read_of_the_offsets_topic_is_retried_after_a_delay(
 
     monkeypatch.setattr(log_reader, "_locate_group_log", find)
     read = CommitPatternReader(pool_of({}), ClusterSnapshot)
-    turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
+    turns = CommitPatternQueue()
+    stands = detail(None, 40.0, Stall(20.0))
     reported = []
     for _ in range(4):
         turns.offer([stands])

@@ -25,7 +25,8 @@ from tests.adapters.groups.history.lag_follower import Following
 
 NOW_MS = 1_700_000_000_000
 HOUR_MS = 3_600_000
-LATE_FROM_MS, LATE_TO_MS = NOW_MS - 40 * 60_000, NOW_MS - 10 * 60_000
+LATE_FROM_MS = NOW_MS - 40 * 60_000
+LATE_TO_MS = NOW_MS - 10 * 60_000
 
 
 class Ends:

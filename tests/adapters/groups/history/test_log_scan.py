@@ -14,8 +14,10 @@ from ktui.adapters.groups.history.log_scan import LogScan
 from ktui.adapters.groups.history.offsets_topic import partition_of
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 
-TRANSACTIONAL, CONTROL = 0x10, 0x30
-COMMIT, ABORT = 1, 0
+TRANSACTIONAL = 0x10
+CONTROL = 0x30
+COMMIT = 1
+ABORT = 0
 
 
 def text(value: str) -> bytes:
@@ -35,7 +37,8 @@ def transaction_marker(at: int, kind: int, producer: int) -> bytes:
 
 
 def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[TopicPartition, Commits]]:
-    data, scan = b"".join(batches), LogScan("g", end)
+    data = b"".join(batches)
+    scan = LogScan("g", end)
     walked = parse_batches(data, 0, len(data))
     step = -(-len(walked) // pieces)
     for first in reversed(range(0, len(walked), step)):

@@ -21,7 +21,14 @@ from ktui.adapters.groups.requests.list_groups import decode_groups, list_groups
 from tests.adapters.client.connections.scripted_link import response, scripted
 from tests.adapters.groups.requests.assignments import assignment
 
-LIST, DESCRIBE, OFFSETS, CONSUMER, SHARE, SHARE_OFFSETS, STREAMS, FIND = 16, 15, 9, 69, 77, 90, 89, 10
+LIST = 16
+DESCRIBE = 15
+OFFSETS = 9
+CONSUMER = 69
+SHARE = 77
+SHARE_OFFSETS = 90
+STREAMS = 89
+FIND = 10
 
 
 def row(name: str, **changes: Any) -> dict[str, Any]:

@@ -57,7 +57,9 @@ def apply_events(events: list[ClusterEvent], topics: dict[str, TopicState]) -> N
 
 @pytest.mark.parametrize("seed", seeds(8))
 def test_metadata_log_events_match_the_reference_implementation_after_every_batch(seed: int) -> None:
-    work, plain, image = Workload(seed), ReferenceState(), MetadataImage()
+    work = Workload(seed)
+    plain = ReferenceState()
+    image = MetadataImage()
     topics: dict[str, TopicState] = {}
     base = 0
     for records in [work.registrations(), *work.steps(60)]:
@@ -103,7 +105,8 @@ def reference_decode(batch: bytes) -> tuple[list[Record], int]:
     reader = ReferenceReader(batch)
     reader.take(57)
     count = int.from_bytes(reader.take(4), "big", signed=True)
-    records, unreadable = [], 0
+    records = []
+    unreadable = 0
     for number in range(count):
         try:
             length = reader.varint()
@@ -144,7 +147,8 @@ def _value(batch: bytes, reader: ReferenceReader, end: int) -> bytes:
 @pytest.mark.parametrize("seed", seeds(4))
 def test_corrupt_metadata_records_are_counted_and_never_yield_a_wrong_partition(seed: int) -> None:
     """Bytes inside a batch are changed and its checksum is recomputed."""
-    rng, work = random.Random(seed), Workload(seed)
+    rng = random.Random(seed)
+    work = Workload(seed)
     start = work.registrations()
     body = [*work.topic(70), *work.topic(20), *work.changes(), *work.noise(), *work.storm()]
     values = [value_of(record) for record in body]
@@ -155,7 +159,8 @@ def test_corrupt_metadata_records_are_counted_and_never_yield_a_wrong_partition(
             broken[at] = mutated(rng, broken[at])
         raw = batch_bytes(broken, len(start))
         records, unreadable = reference_decode(raw)
-        image, plain = MetadataImage(), ReferenceState()
+        image = MetadataImage()
+        plain = ReferenceState()
         for part in (batch_of(start), raw):
             for batch in iter_log_batches(part):
                 image.apply_batch(batch, seen_at=NOW)
@@ -168,7 +173,8 @@ def test_corrupt_metadata_records_are_counted_and_never_yield_a_wrong_partition(
 
 @pytest.mark.parametrize("seed", seeds(4))
 def test_randomly_corrupted_metadata_log_yields_only_its_intact_batches(seed: int) -> None:
-    rng, work = random.Random(seed), Workload(seed)
+    rng = random.Random(seed)
+    work = Workload(seed)
     whole = batch_of(work.registrations()) + batch_of(work.topic(20), 12) + batch_of(work.noise(), 33)
     for _ in range(300):
         data = mutated(rng, whole)

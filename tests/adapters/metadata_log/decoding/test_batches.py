@@ -46,7 +46,8 @@ def test_incomplete_batch_at_the_end_of_the_metadata_log_is_skipped() -> None:
 
 
 def test_checksum_error_gives_the_byte_positions_of_the_corrupt_batch_and_the_next_one() -> None:
-    first, second = batch_bytes(VALUES), bytearray(batch_bytes(VALUES, 2))
+    first = batch_bytes(VALUES)
+    second = bytearray(batch_bytes(VALUES, 2))
     second[-3] ^= 1
     with pytest.raises(CorruptLogBatchError, match="batch 2: checksum mismatch") as caught:
         list(iter_log_batches(first + bytes(second) + batch_bytes(VALUES, 4)))
@@ -97,7 +98,8 @@ def test_consecutive_metadata_log_batches_are_read_in_order() -> None:
 
 
 def test_file_is_read_from_an_offset_and_must_not_be_truncated() -> None:
-    first, second = batch_bytes(VALUES), batch_bytes(VALUES, 2)
+    first = batch_bytes(VALUES)
+    second = batch_bytes(VALUES, 2)
     assert [batch.base_offset for batch in iter_segment(first + second, 0, 3)] == [2]
     with pytest.raises(TornWriteError, match="unfinished batch"):
         list(iter_segment(first + second[:-1], 0, 0))

@@ -59,7 +59,8 @@ def test_many_metadata_log_partition_changes_are_bulk_decoded_in_order() -> None
 def test_partition_change_is_decoded_individually_if_it_changes_replicas_or_recovery_state(
     more: dict[str, Any],
 ) -> None:
-    before, after = [change(index, isr=[1]) for index in range(40)], [change(50, isr=[1])]
+    before = [change(index, isr=[1]) for index in range(40)]
+    after = [change(50, isr=[1])]
     first, single, last = decoded(*before, change(44, **more), *after)
     assert isinstance(first, PartitionChangeRun)
     assert isinstance(last, PartitionChangeRun)

@@ -81,7 +81,8 @@ class FakeLogs(FakeCluster):
         lookups = []
 
         def result(topic: str, index: int, at_ms: int) -> Mapping[str, Any]:
-            log, first = self.logs[topic][index], self.firsts[topic, index]
+            log = self.logs[topic][index]
+            first = self.firsts[topic, index]
             if self.leaders[topic][index] != broker:
                 return {"partition_index": index, "error_code": ErrorCode.NOT_LEADER_OR_FOLLOWER}
             if at_ms in (-1, -2):

@@ -89,7 +89,8 @@ def test_traffic_history_is_cached_until_the_partition_log_changes(run: Run) -> 
     assert not cluster.lookups
     cluster.logs["orders"] = [steady()]
     assert counts(run(cluster.read())) == [2] * 8
-    cluster.logs["orders"], cluster.topic_id = [steady(STEP // 4)], UUID(int=2)
+    cluster.logs["orders"] = [steady(STEP // 4)]
+    cluster.topic_id = UUID(int=2)
     assert counts(run(cluster.read())) == [4] * 8
     cluster.logs["orders"] = [steady(STEP)]
     assert counts(run(cluster.read())) == [1] * 8
@@ -208,7 +209,8 @@ def test_automatic_queries_cost_each_broker_half_a_second_at_any_distance(
     run: Run, lookup_s: float, round_trip_s: float
 ) -> None:
     cluster = Cluster(*[steady()] * 120)
-    cluster.lookup_s["orders"], cluster.network_s = lookup_s, round_trip_s
+    cluster.lookup_s["orders"] = lookup_s
+    cluster.network_s = round_trip_s
     for _ in range(2):
         run(cluster.read(is_automatic=True))
     assert dict(cluster.busy_s) == pytest.approx({1: 0.5, 2: 0.5, 3: 0.5}, abs=0.03)

@@ -35,7 +35,8 @@ def classify_sample(
 
 
 def test_idle_topic_sampling_visits_each_topic_once_per_cycle() -> None:
-    walk, seen = TopicCursor(), list[str]()
+    walk = TopicCursor()
+    seen = list[str]()
     while walk.rounds < 1:
         seen += [each.name for each in walk.next(TOPICS, {}, 3 * sample_cost_bytes(TOPICS.topic_at(0)))]
     assert seen == [f"t{n}" for n in range(10)]

@@ -129,7 +129,8 @@ class LateProgram(StubPool, StubLink):
         return {API_KEY: VersionRange(1, VERSION)}
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        sent_at, self.now = self.now, self.now + 0.001
+        sent_at = self.now
+        self.now = self.now + 0.001
         response = offsets_response(version, [("orders", [Row(0, round(self.now * 1000))])])
         self.now += next(self._late_s)
         record_timing(sent_at, self.now)

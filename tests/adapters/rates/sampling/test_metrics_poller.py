@@ -24,7 +24,8 @@ def poller_for(brokers: int = 1, voter: int = 101, **config: Any) -> tuple[Any, 
     }
     state.is_oriented.set()
     snapshot = ClusterSnapshot(quorum=Quorum(voter, 1, 0, (QuorumReplica(voter, 0, 0, 0),), ()))
-    poller, readings = broker_counters.MetricsPoller(state, ExactRates(), lambda: snapshot), []
+    poller = broker_counters.MetricsPoller(state, ExactRates(), lambda: snapshot)
+    readings = []
     poller.on_reading = lambda _, counters, *__: readings.append(counters)
     return poller, readings
 

@@ -41,7 +41,9 @@ async def test_rate_sampling_sends_one_request_per_leader_per_poll() -> None:
         view = await cluster.tick(a=5, b=7)
         assert cluster.leaders.requests == {1: 3, 2: 3, 3: 3}
         assert set(cluster.leaders.request_counts.values()) == {3}
-        a, b, whole = view.spark("a", 1)[0], view.spark("b", 1)[0], view.spark(CLUSTER, 1)[0]
+        a = view.spark("a", 1)[0]
+        b = view.spark("b", 1)[0]
+        whole = view.spark(CLUSTER, 1)[0]
         assert a
         assert b
         assert whole == pytest.approx(a + b, rel=0.01)
@@ -291,7 +293,8 @@ async def test_rate_sampling_stays_within_its_bandwidth_budget_on_a_large_cluste
         for _ in range(12):
             await cluster.tick()
             await cluster.quiet.poll()
-        before, seconds = sum(line.bytes for line in cluster.rates.lines.known.values()), 8
+        before = sum(line.bytes for line in cluster.rates.lines.known.values())
+        seconds = 8
         for second in range(seconds):
             await cluster.tick()
             if second % cluster.quiet.period_s() == 0:
@@ -338,7 +341,8 @@ async def test_rate_sampling_continues_if_a_topic_is_recreated_with_fewer_partit
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.05)
     async with watched(topic("a", (1,) * 6), brokers=(1,)) as cluster:
         await cluster.tick()
-        line, arrives = cluster.rates.lines.for_broker(1), asyncio.Event()
+        line = cluster.rates.lines.for_broker(1)
+        arrives = asyncio.Event()
         send = line.send
 
         async def send_slowly(request: LeaderOffsetsRequest) -> RawOffsetsResponse:

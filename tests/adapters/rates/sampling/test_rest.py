@@ -42,8 +42,11 @@ async def test_rate_calculation_pauses_on_an_idle_cluster_until_new_records_arri
     async with watched(topic("a", (1, 2)), topic("b", (1, 3, -1))) as cluster:
         cluster.state.watched = frozenset({"a"})
         cluster.leaders.offsets = {("a", 0): 7, ("b", 1): 9}
-        store, line, reported = cluster.rates.store, cluster.rates.lines.for_broker(1), list[float]()
-        finish, send = store.record_tick, line.send
+        store = cluster.rates.store
+        line = cluster.rates.lines.for_broker(1)
+        reported = list[float]()
+        finish = store.record_tick
+        send = line.send
         ticks = list[Tick]()
 
         def finish_noted(tick: Tick, tracks: Mapping[str, TopicRateTracker]) -> Steps[None]:

@@ -41,7 +41,8 @@ def group(name: str, at: float, *, partitions: int = 2, is_stuck: bool = False) 
     member = Member(f"{name}-1", None, f"{name}-client", "/10.0.0.7", {"topic-1": tuple(range(partitions))})
     parts = []
     for index in range(partitions):
-        committed, lag = rng.randrange(10**9), 4_321 if is_stuck else rng.randrange(500)
+        committed = rng.randrange(10**9)
+        lag = 4_321 if is_stuck else rng.randrange(500)
         pace = GroupThroughput(0.0 if is_stuck else rng.uniform(0, 900), rng.uniform(0, 900))
         parts.append(
             GroupPartition(

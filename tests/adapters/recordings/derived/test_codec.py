@@ -56,7 +56,9 @@ def counted_keys(player: Player) -> list[str]:
 def test_seeking_in_a_replay_restores_the_groups_connectors_and_problems_at_the_target_time(
     tmp_path: Path,
 ) -> None:
-    rng, cluster, there = random.Random(3), RecordedCluster(tmp_path / "r"), dict[str, GroupDetail]()
+    rng = random.Random(3)
+    cluster = RecordedCluster(tmp_path / "r")
+    there = dict[str, GroupDetail]()
     for second in range(130):
         name = f"group-{rng.randrange(12)}"
         there.pop(name, None)
@@ -88,7 +90,8 @@ def test_seeking_restores_groups_and_connectors_without_replaying_earlier_events
     monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 0.0)
     cluster = incident(tmp_path / "r")
     tape = Recording(tmp_path / "r")
-    player, at = Player(tape), tape.index.chapters[1].at
+    player = Player(tape)
+    at = tape.index.chapters[1].at
     player.seek(at)
     lived = dict(cluster.lived)[at]
     assert (comparable(player.shown.groups()), player.shown.connectors()) == (
@@ -134,7 +137,8 @@ def test_replay_can_jump_to_group_and_connector_problems(tmp_path: Path) -> None
 def test_connector_configs_are_not_recorded() -> None:
     [sink] = connectors(has_failed=True).connectors or ()
     config: dict[str, str | Secret] = {"connection.password": Secret("planted-1"), "harmless": "planted-2"}
-    writer, blobs = DerivedStateWriter(), Blobs()
+    writer = DerivedStateWriter()
+    blobs = Blobs()
     news = writer.encode_delta(
         ClusterState(connectors=ConnectorsSnapshot((replace(sink, config=config),))), blobs, 0.0
     )
@@ -148,7 +152,8 @@ def test_unchanged_groups_are_written_to_a_recording_only_once(
 ) -> None:
     decoded: list[object] = []
     monkeypatch.setattr(codec, "decode_group", lambda plain: (decoded.append(plain), decode_group(plain))[1])
-    writer, state = DerivedStateWriter(), DerivedState()
+    writer = DerivedStateWriter()
+    state = DerivedState()
     quiet = [group(f"quiet-{number}", BEGAN) for number in range(20)]
     for second in range(50):
         blobs = Blobs()
@@ -167,7 +172,8 @@ def test_unchanged_groups_are_written_to_a_recording_only_once(
 def test_transaction_problem_round_trips_through_the_recording_codec(kind: ProblemKind) -> None:
     about = ProblemSubject(topic="orders", partitions=(0,), start_offset=12, waiting_groups=("billing",))
     problem = Problem(kind, about, Severity.RED, 1.0, ProblemImpact(held_back=28), SuggestedAction.ABORT)
-    blobs, state = Blobs(), DerivedState()
+    blobs = Blobs()
+    state = DerivedState()
     written = DerivedStateWriter().encode_delta(
         ClusterState(problems=ProblemsSnapshot((problem,))), blobs, 0.0
     )
@@ -179,7 +185,8 @@ def test_transaction_problem_round_trips_through_the_recording_codec(kind: Probl
 
 def test_replayed_health_is_unknown_if_the_recording_has_an_unrecognized_problem_kind() -> None:
     problems = ProblemsSnapshot((Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED),))
-    blobs, state = Blobs(), DerivedState()
+    blobs = Blobs()
+    state = DerivedState()
     written = DerivedStateWriter().encode_delta(ClusterState(problems=problems), blobs, 0.0)
     state.apply_delta(written, [blob.replace(b"disk-full", b"on-fire") for blob in blobs])
     played = state.problems()
@@ -196,8 +203,10 @@ def test_recording_from_the_first_ktui_release_replays_without_groups_connectors
 
 
 def test_recorder_throttles_consumer_group_updates_but_records_a_stuck_group_at_once() -> None:
-    pacer, made = GroupPacer(), group("any", BEGAN, partitions=99)
-    count, before = 0, dict[str, GroupDetail]()
+    pacer = GroupPacer()
+    made = group("any", BEGAN, partitions=99)
+    count = 0
+    before = dict[str, GroupDetail]()
     for second in range(40):
         read = {f"g{n}": replace(made, name=f"g{n}", read_at=second) for n in range(30)}
         if second == 39:

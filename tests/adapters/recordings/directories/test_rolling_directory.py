@@ -112,7 +112,8 @@ def test_recordings_do_not_expire_early_when_the_clock_jumps_weeks_ahead(
 
 def test_oldest_recordings_are_deleted_to_keep_the_directory_within_its_size_limit(tmp_path: Path) -> None:
     limit = 100_000
-    cluster, largest = cluster_in(tmp_path, keeping=RecordingRetention(bytes=limit)), 0
+    cluster = cluster_in(tmp_path, keeping=RecordingRetention(bytes=limit))
+    largest = 0
     for _ in range(250):
         record_ticks(cluster, 1, partitions=20)
         largest = max(largest, sum(each.path.stat().st_size for each in list_recordings(tmp_path)))
@@ -167,7 +168,8 @@ def test_replay_reports_and_skips_a_deleted_or_overwritten_recording_file(tmp_pa
     cluster = cluster_in(tmp_path)
     record_ticks(cluster, 3, each_s=FILE_DURATION_S)
     cluster.close()
-    tape, middle = DirectoryTape(tmp_path), list_recordings(tmp_path)[1].path
+    tape = DirectoryTape(tmp_path)
+    middle = list_recordings(tmp_path)[1].path
     middle.unlink()
     if harm == "overwritten":
         middle.write_text("something else")

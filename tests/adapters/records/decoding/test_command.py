@@ -54,7 +54,9 @@ async def test_decoder_command_is_started_only_once_for_searching_and_displaying
         run = await search(text, records, TEXT_FORMATS, target)
         assert offsets(run) == [0]
         assert run.view().hints[0].startswith("1 value ")
-    decoder, changed, new = create_decoder(target), asyncio.Event(), record(9, value=b"wen")
+    decoder = create_decoder(target)
+    changed = asyncio.Event()
+    new = record(9, value=b"wen")
     decoder.on_change = changed.set
     assert decoder.read_part(new, RecordPart.VALUE).note
     await changed.wait()

@@ -62,7 +62,8 @@ def test_exported_record_has_both_the_decoded_value_and_the_original_bytes(
 def test_record_mask_applies_under_every_decoding_format(form: DataFormat, path: str) -> None:
     masks = Masks([MaskRule("orders", path, part) for part in RecordPart])
     decoder = Decoder(masks=masks, formats=RecordFormats(form, form))
-    wrapped, packed = envelope(1, 1, "secret"), msgpack.packb({"name": "secret"})
+    wrapped = envelope(1, 1, "secret")
+    packed = msgpack.packb({"name": "secret"})
     for data in (b'{"name":"secret"}', wrapped, gzip.compress(wrapped), packed, packed + b"x", b"secret\0\0"):
         each = record(0, data, data)
         document = json.loads(json_line(each, decoder))
@@ -85,7 +86,8 @@ def test_value_decompression_is_limited_to_1_mib_for_previews_and_16_mib_for_who
 
 @pytest.mark.parametrize("form", DataFormat)
 def test_corrupt_record_is_exported_as_valid_json_in_every_decoding_format(form: DataFormat) -> None:
-    chance, decoder = Random(str(form)), Decoder(formats=RecordFormats(form, form))
+    chance = Random(str(form))
+    decoder = Decoder(formats=RecordFormats(form, form))
     for write in [*WRITERS.values()] * 10:
         data = bytearray(write(chance))
         data[chance.randrange(len(data))] = chance.randrange(256)

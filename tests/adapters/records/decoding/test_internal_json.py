@@ -18,7 +18,8 @@ from ktui.adapters.records.record import Record, TimestampType
 from tests.support.searches import offsets, search
 from tests.support.sweeps import sweep
 
-OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
+OFFSETS = "__consumer_offsets"
+TRANSACTIONS = "__transaction_state"
 COMMIT_KEY = b"\0\1\0\1g\0\1t\0\0\0\7"
 GROUP_KEY = b"\0\2\0\1g"
 
@@ -78,7 +79,8 @@ def test_transaction_status_is_decoded_as_a_name() -> None:
 
 def test_unrecognized_internal_records_are_shown_raw() -> None:
     """Covers other topics, newer record types, tombstones and foreign bytes."""
-    chance, decoder = random.Random(7), Decoder()
+    chance = random.Random(7)
+    decoder = Decoder()
     assert decoder.read_part(record(COMMIT_KEY, b"x", "mine"), RecordPart.VALUE).text == "x"
     assert decoder.read_part(record(b"\0\x7f\0\1g", b"x"), RecordPart.VALUE).text == "x"
     assert decoder.read_part(record(COMMIT_KEY, None), RecordPart.VALUE).form is TextForm.NULL

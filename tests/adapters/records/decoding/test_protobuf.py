@@ -96,7 +96,8 @@ def test_protobuf_is_shown_as_json_even_if_its_well_known_types_hold_invalid_val
     one = order(id=7, mask={"paths": ["aB", "c"]})
     one.more["n"] = float("nan")
     one.more["l"] = [1, float("-inf"), {"x": float("inf")}]
-    one.packed.type_url, one.packed.value = "type.googleapis.com/shop.Gone", b"abc"
+    one.packed.type_url = "type.googleapis.com/shop.Gone"
+    one.packed.value = b"abc"
     assert shown(read, one) == {
         "id": "7",
         "mask": "aB,c",
@@ -112,7 +113,8 @@ def test_protobuf_fields_are_masked_even_with_invalid_values_or_unknown_any_type
     order: Any, read: Any
 ) -> None:
     one = order(card="4711", until={"seconds": 253_402_300_800}, orders=[{"card": "4712"}])
-    one.inner.packed.type_url, one.inner.packed.value = "x/shop.Gone", order(card="4713").SerializeToString()
+    one.inner.packed.value = order(card="4713").SerializeToString()
+    one.inner.packed.type_url = "x/shop.Gone"
     rules = [MaskRule("t", field) for field in (".card", ".orders[].card", ".inner.packed.card", ".until")]
     text = read(b"\0" + one.SerializeToString())
     masked = Masks(rules).apply(

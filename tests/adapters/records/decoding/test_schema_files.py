@@ -78,8 +78,10 @@ async def test_proto_imports_are_resolved_from_the_parent_directory(tmp_path: Pa
 
 
 async def test_protobuf_descriptor_set_is_accepted_only_if_it_includes_its_imports(tmp_path: Path) -> None:
-    item, order = parse_proto(ITEM_PROTO), parse_proto(ORDER_PROTO)
-    item.name, order.name = "shared/item.proto", "shop/order.proto"
+    item = parse_proto(ITEM_PROTO)
+    order = parse_proto(ORDER_PROTO)
+    item.name = "shared/item.proto"
+    order.name = "shop/order.proto"
     file = tmp_path / "shop.desc"
     file.write_bytes(descriptor_pb2.FileDescriptorSet(file=[item, order]).SerializeToString())
     assert (await read_again(SchemaFile("orders", str(file)))).text == LINE.decode()

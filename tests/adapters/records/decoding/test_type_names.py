@@ -125,7 +125,8 @@ async def test_mask_applies_with_or_without_branch_names(path: str, hidden: str,
 def test_ambiguous_text_in_a_union_wrapper_is_refused_with_a_form_that_works(
     kind: Any, value: Any, advice: str
 ) -> None:
-    schema, standard = named("Payment", n=["null", kind]), io.StringIO()
+    schema = named("Payment", n=["null", kind])
+    standard = io.StringIO()
     fastavro.json_writer(standard, schema, [{"n": value}])
     encode = avro_encoding.create_encoder(Schema("AVRO", json.dumps(schema))).encode
     with pytest.raises(SchemaMismatchError) as refused:
@@ -141,10 +142,8 @@ def test_ambiguous_text_in_a_union_wrapper_is_refused_with_a_form_that_works(
 
 @pytest.mark.parametrize("formats", [TEXT_FORMATS, AUTO_FORMATS])
 async def test_one_invalid_byte_leaves_a_value_readable_and_searchable(formats: RecordFormats) -> None:
-    one, decoder = (
-        record(0, value='{"city":"Köln","status":"FAILED"}'.encode("latin-1")),
-        Decoder(formats=formats),
-    )
+    one = record(0, value='{"city":"Köln","status":"FAILED"}'.encode("latin-1"))
+    decoder = Decoder(formats=formats)
     assert text_line(one, None, decoder).endswith(decoder.read_part(one, RecordPart.VALUE).text + "\n")
     assert fields_line(one, ".city", decoder) == "K\\xf6ln\n"
     run = await search(".status=FAILED", [one], formats)

@@ -31,7 +31,8 @@ def test_key_counts_stay_within_the_reported_error_margin_at_the_memory_limit(pa
     keys[4_001::5] = [b"late"] * 400
     counter = KeyCounter(max_bytes=200_000)
     counter.add(map(keyed, keys))
-    truth, found = Counter(keys), {each.record.key: each.count for each in counter.counts}
+    truth = Counter(keys)
+    found = {each.record.key: each.count for each in counter.counts}
     assert sum(each.record.kept_bytes() for each in counter.counts) <= 200_000
     assert (found[b"early"], found[b"late"]) == (1_200, 400)
     assert 0 < counter.max_error < 200

@@ -53,7 +53,8 @@ def fill(log: FakePartition, keys: Iterable[bytes | None], value: bytes = b"v", 
 
 def produce(cluster: LogCluster, keys: Iterable[bytes], partitions: int = 12) -> list[FakePartition]:
     """Create the topic and write each key to the partition that it hashes to."""
-    logs, by_partition = cluster.create(TOPIC, partitions), defaultdict(list)
+    logs = cluster.create(TOPIC, partitions)
+    by_partition = defaultdict(list)
     for key in keys:
         by_partition[zlib.crc32(key) % partitions].append(key)
     for partition, own in by_partition.items():
@@ -163,7 +164,8 @@ def test_share_of_a_key_with_large_records_stays_accurate_when_sampling_hits_the
 
 def record_responses(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
     """Return a list that receives the record set of every Fetch response."""
-    respond, record_sets = cluster.respond, list[bytes]()
+    respond = cluster.respond
+    record_sets = list[bytes]()
 
     async def recording(*request: Any) -> Mapping[str, Any]:
         response = await respond(*request)
@@ -217,7 +219,8 @@ def test_key_sampling_falls_back_to_old_records_only_if_there_are_no_recent_ones
     cluster: LogCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC)[0], [b"old"] * 2_000 + [b"new"] * 1_000)
-    recent, idle = sample(age_s=3, window_s=1), sample(age_s=86_400)
+    recent = sample(age_s=3, window_s=1)
+    idle = sample(age_s=86_400)
     assert (recent.window_s, [key.record.key for key in recent.keys]) == (1, [b"new"])
     assert (idle.window_s, idle.records_read) == (None, 3_000)
 

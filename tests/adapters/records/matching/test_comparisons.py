@@ -49,11 +49,9 @@ def iso(chance: Random, ns: int) -> str:
 
 
 def random_value(chance: Random) -> Sample:
-    ns, word, amount = (
-        chance.choice(INSTANTS),
-        chance.choice(WORDS),
-        Fraction(chance.choice([-3, 19, 40, 200]), 2),
-    )
+    ns = chance.choice(INSTANTS)
+    word = chance.choice(WORDS)
+    amount = Fraction(chance.choice([-3, 19, 40, 200]), 2)
     epoch = ns // chance.choice([unit for unit in (1, 10**3, 10**6, 10**9) if ns % unit == 0])
     return chance.choice([
         Sample(iso(chance, ns), {"time": ns}),
@@ -66,7 +64,9 @@ def random_value(chance: Random) -> Sample:
 
 
 def random_literal(chance: Random, sign: str) -> Sample:
-    ns, word, amount = chance.choice(INSTANTS), chance.choice(WORDS), chance.choice(["-1.5", "9.5", "20"])
+    ns = chance.choice(INSTANTS)
+    word = chance.choice(WORDS)
+    amount = chance.choice(["-1.5", "9.5", "20"])
     literals = [Sample(f'"{iso(chance, ns)}"', {"time": ns}), Sample(amount, {"number": Fraction(amount)})]
     if sign in ("=", "!="):
         constant = {"true": {"bool": True}, "null": {"null": None}}.get(word, {})
@@ -126,7 +126,8 @@ async def test_avro_and_protobuf_times_are_compared_as_instants() -> None:
     def schema(kind: object) -> dict[str, object]:
         return {"type": "record", "name": "Event", "fields": [{"name": "at", "type": kind}]}
 
-    chance, stored = Random(0), []
+    chance = Random(0)
+    stored = []
     units = {
         "timestamp-millis": 10**6,
         "timestamp-micros": 10**3,

@@ -28,7 +28,8 @@ async def test_searching_for_the_displayed_text_of_a_record_finds_that_record(
     name: str, is_detected: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(matcher, "_DECODED_FIRST", 0)  # The byte search must not skip a match either.
-    chance, write = Random(name), WRITERS[name]
+    chance = Random(name)
+    write = WRITERS[name]
     form = DataFormat.AUTO if is_detected else DataFormat(name.split()[0])
     is_key_only = name.startswith("windowed")
     write_value = WRITERS["int64"] if is_key_only else write

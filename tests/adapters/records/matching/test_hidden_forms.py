@@ -105,7 +105,8 @@ def test_json_keeps_the_hexadecimal_form_of_a_readable_key():
 async def test_hash_that_starts_like_a_schema_id_leaves_a_search_complete(size, has_registry, stub):
     chance = Random(size)
     keys = [(start + chance.randbytes(size))[:size] for start in (b"\0\x11", *[b""] * 19, b"\0\0\x70")]
-    records, requests = [record(n, key) for n, key in enumerate(keys)], len(stub.received)
+    records = [record(n, key) for n, key in enumerate(keys)]
+    requests = len(stub.received)
     for typed, expected in (f"0x{keys[20].hex()}", [20]), (f"0x{'ab' * size}", []), ("order-7", []):
         registry = SchemaRegistry(stub.url) if has_registry else None
         run = await search_with(key_option("orders", typed), records, None, registry)
@@ -115,7 +116,8 @@ async def test_hash_that_starts_like_a_schema_id_leaves_a_search_complete(size, 
 
 @pytest.mark.parametrize(("size", "form"), [(4, TextForm.INT32), (16, TextForm.UUID), (20, TextForm.HEX)])
 def test_random_keys_are_hardly_ever_taken_for_binary_text(size, form):
-    chance, decoder = Random(size), Decoder(formats=AUTO_FORMATS)
+    chance = Random(size)
+    decoder = Decoder(formats=AUTO_FORMATS)
     names = [decoder.read(chance.randbytes(size), "orders", RecordPart.KEY).format_name for _ in range(2_000)]
     assert names.count("binary") <= 2
     assert names.count(form) > 1_900

@@ -64,7 +64,8 @@ async def test_key_search_finds_a_key_in_any_format_and_never_predicts_the_wrong
 async def test_search_for_an_encoded_key_skips_batches_without_a_match(
     write: Callable[[int], bytes], text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    tested, holds = [], Filter.holds
+    tested = []
+    holds = Filter.holds
 
     def counted(self: Filter, contents: RecordContents) -> bool:
         tested.append(contents)
@@ -92,7 +93,8 @@ async def test_number_search_skips_batches_of_text_keys_that_are_as_long_as_an_i
 async def test_search_for_a_number_skips_non_matching_batches_even_if_they_have_four_byte_keys(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    tested, holds = [], Filter.holds
+    tested = []
+    holds = Filter.holds
     monkeypatch.setattr(Filter, "holds", lambda self, one: tested.append(one) or holds(self, one))
     records = [
         *(record(n, b"c123", b"paid") for n in range(2_000)),

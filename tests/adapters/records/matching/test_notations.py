@@ -128,17 +128,16 @@ async def test_bytes_field_is_found_in_every_notation(sought, part, container, t
             f"{name}~^7c1e55aa.*03$",
             f"{name}!~b003f|7c1e55aa",
         ]
-    made, target = records(part, sought, CONTAINERS[container]), schema_target(container, part, tmp_path)
+    made = records(part, sought, CONTAINERS[container])
+    target = schema_target(container, part, tmp_path)
     assert await wrong_results(texts, made, RecordFormats(DataFormat.AUTO, DataFormat.AUTO), target) == []
 
 
 @pytest.mark.parametrize("container", ["protobuf", "avro", "msgpack"])
 async def test_text_in_a_bytes_field_is_found(container, tmp_path):
     texts = [".id*=INV-7703", ".id^=INV-77", r".id~INV-\d+", "INV-7703", ".id!~INV"]
-    made, target = (
-        records("value", b"INV-7703\xff", CONTAINERS[container]),
-        schema_target(container, "value", tmp_path),
-    )
+    made = records("value", b"INV-7703\xff", CONTAINERS[container])
+    target = schema_target(container, "value", tmp_path)
     assert await wrong_results(texts, made, RecordFormats(value=DataFormat.AUTO), target) == []
 
 

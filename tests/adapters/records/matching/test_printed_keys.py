@@ -135,7 +135,8 @@ async def test_every_printed_form_of_a_key_finds_exactly_its_records_and_masks_h
     monkeypatch.setattr(matcher, "_DECODED_FIRST", 1)  # The byte search must not skip a match either.
     chance = Random(f"{kind} {name} {seed}")
     rest = {"owner": SECRET} if name not in ("native", "avro-scalar") and chance.random() < 0.5 else {}
-    write, registry = serializer(kind, name, ["id", *rest], stub), SchemaRegistry(stub.url)
+    write = serializer(kind, name, ["id", *rest], stub)
+    registry = SchemaRegistry(stub.url)
     wrapper = WRAPPERS[(CASES.index((kind, name)) + seed) % len(WRAPPERS)]
     ids = [TYPES[kind][1](chance) for _ in range(12)] * 2
     records = [record(n, write({"id": each, **rest}) + wrapper, b"v") for n, each in enumerate(ids)]

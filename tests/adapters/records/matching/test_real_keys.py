@@ -147,7 +147,8 @@ async def test_miss_explains_what_is_wrong_with_the_typed_key(
 
 @pytest.mark.parametrize("part", RecordPart)
 def test_only_key_masks_hide_the_keys_in_debezium_headers(part: RecordPart) -> None:
-    masks, topic = DeadLetterMasks([MaskRule("*", ".id", part)]), "avro.public.customers"
+    masks = DeadLetterMasks([MaskRule("*", ".id", part)])
+    topic = "avro.public.customers"
     shown = {
         value for each in records_of(topic) for _, value in masks.mask_headers(topic, each.headers, list)
     }

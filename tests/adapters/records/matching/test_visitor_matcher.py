@@ -110,7 +110,8 @@ def random_spec(rng, card, key):
 
 
 async def everything_seen(spec, records, target, registry):
-    decoder, pages = Decoder(registry, VisitorMasks(target.mask_rules), formats=spec.formats), []
+    decoder = Decoder(registry, VisitorMasks(target.mask_rules), formats=spec.formats)
+    pages = []
 
     async def show(found):
         await decoder.prepare(found)
@@ -126,7 +127,8 @@ async def everything_seen(spec, records, target, registry):
         state.finish(StopReason.END, "")
 
     runner = QueryRunner(SimpleNamespace(target=target), spec, decoder, show)
-    runner._scan, runner._registry = scan, registry
+    runner._scan = scan
+    runner._registry = registry
     try:
         await runner.run()
     except AdapterError as refusal:
@@ -145,11 +147,14 @@ async def everything_seen(spec, records, target, registry):
 @pytest.mark.parametrize("masks", MASKS)
 @pytest.mark.parametrize("encoding", ENCODINGS)
 async def test_masked_values_have_no_effect_on_a_visitors_results(encoding, masks, registry_url, tmp_path):
-    rng, target = random.Random(f"{encoding} {masks}"), visitor(encoding, masks, registry_url, tmp_path)
+    rng = random.Random(f"{encoding} {masks}")
+    target = visitor(encoding, masks, registry_url, tmp_path)
     cards = [b"%d" % rng.randrange(10**7, 10**8) for _ in range(12)]
     others = rng.choices([b"99990000", b"abcdefgh", "é123456".encode()], k=len(cards))
-    topics, registry = [topic(each, encoding, masks) for each in (cards, others)], registry_for(target)
-    owner, owner_can_tell = replace(target, visitor_masks=None), False
+    topics = [topic(each, encoding, masks) for each in (cards, others)]
+    registry = registry_for(target)
+    owner = replace(target, visitor_masks=None)
+    owner_can_tell = False
     for index in rng.choices(range(len(cards)), k=40):
         spec = random_spec(rng, cards[index], topics[0][index].key)
         first, second = [await everything_seen(spec, each, target, registry) for each in topics]

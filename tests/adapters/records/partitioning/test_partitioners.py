@@ -139,7 +139,8 @@ def test_partitioner_detection_does_not_rehash_keys_for_every_partition_count(
         hashed.append(key)
         return murmur2(key)
 
-    learner, chance = PartitionerLearner(1_000), random.Random(6)
+    learner = PartitionerLearner(1_000)
+    chance = random.Random(6)
     for number, key in enumerate(keys(600)):
         learner.observe(
             partition_for_key("murmur2", key, 1_000) if number % 3 else chance.randrange(1_000), key
@@ -150,7 +151,8 @@ def test_partitioner_detection_does_not_rehash_keys_for_every_partition_count(
 
 
 def test_partitioner_is_reported_as_unknown_if_keys_are_spread_randomly() -> None:
-    learner, chance = PartitionerLearner(12), random.Random(5)
+    learner = PartitionerLearner(12)
+    chance = random.Random(5)
     for key in keys(600):
         learner.observe(chance.randrange(12), key)
     assert learner.evidence(b"x").why_all == "no known partitioner matches the 600 sampled keys"

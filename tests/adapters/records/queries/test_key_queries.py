@@ -22,7 +22,8 @@ from tests.support.queries import serve_records
 from tests.support.searches import key_option
 from tests.tui.scripted_tail import record
 
-TENANT, USER = '{"tenant":"t7"}', '{"tenant":"t7","user":"u1"}'
+TENANT = '{"tenant":"t7"}'
+USER = '{"tenant":"t7","user":"u1"}'
 BY_KEY = parse_fields("key")
 MASKED_ID = Masks([MaskRule("*", ".id", RecordPart.KEY)])
 
@@ -112,7 +113,8 @@ async def test_count_does_not_tell_masked_keys_apart(monkeypatch):
     ],
 )
 async def test_key_field_is_read_from_the_key_and_obeys_masks(key, expected, formats):
-    fields, records = parse_fields("key.id,.id"), [record(0, key, b'{"id":9}')]
+    fields = parse_fields("key.id,.id")
+    records = [record(0, key, b'{"id":9}')]
     assert list(await FieldReader(fields, Decoder(formats=formats)).rows(records)) == [(expected, "9")]
     (masked,) = await FieldReader(fields, Decoder(masks=MASKED_ID, formats=formats)).rows(records)
     assert key is None or json.loads(masked[0]) == "***"

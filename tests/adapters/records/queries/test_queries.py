@@ -63,7 +63,8 @@ def test_quoted_field_name_in_a_record_query_can_contain_separators() -> None:
 async def test_record_query_extracts_the_same_fields_from_a_batch_as_from_a_single_record(
     fields: str, formats: RecordFormats
 ) -> None:
-    rng, reader = random.Random(7), FieldReader(parse_fields(fields), Decoder(formats=formats))
+    rng = random.Random(7)
+    reader = FieldReader(parse_fields(fields), Decoder(formats=formats))
     damaged = [value.replace(bytes([rng.choice(value)]), rng.randbytes(1), 1) for value in VALUES[:-1] * 20]
     records = [record(0, value=value) for value in (None, *VALUES, *damaged)]
     assert await reader.rows(records) == [field_row(reader, one) for one in records]
@@ -71,7 +72,8 @@ async def test_record_query_extracts_the_same_fields_from_a_batch_as_from_a_sing
 
 @pytest.mark.parametrize("fields", [".a,.b.c,.b[0],.z", ".b..c,."])
 async def test_partial_parsing_selects_the_same_values_as_parsing_whole_documents(fields: str) -> None:
-    rng, chosen = random.Random(8), parse_fields(fields)
+    rng = random.Random(8)
+    chosen = parse_fields(fields)
     damaged = [value.replace(bytes([rng.choice(value)]), rng.randbytes(1), 1) for value in VALUES[:-1] * 100]
     values = [*VALUES, *damaged]
     rows = await FieldReader(chosen, Decoder()).rows([record(0, value=value) for value in values])

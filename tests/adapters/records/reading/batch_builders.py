@@ -92,7 +92,8 @@ def some_records(
     chance: random.Random, first: int, count: int, *, has_headers: bool = True
 ) -> list[SampleRecord]:
     """Generate records with offset gaps, and with empty and null keys and values."""
-    found, offset = [], first
+    found = []
+    offset = first
     for _ in range(count):
         headers: Headers = []
         if has_headers and chance.random() < 0.3:

@@ -63,7 +63,8 @@ def test_tail_without_follow_stops_at_the_new_end_offset_if_the_log_is_truncated
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """An unclean leader election truncates the log."""
-    tail, times = engine(), iter((0.0, 14.0, 16.0, 16.1))
+    tail = engine()
+    times = iter((0.0, 14.0, 16.0, 16.1))
     monkeypatch.setattr(engine_module, "_loop_time", lambda: next(times))
     tail.state.spec = TailSpec("t", follows=False)
     cursor = PartitionCursor(0, leader=1, start=0, position=90, stop=100, end=90, high_watermark=90)

@@ -83,7 +83,8 @@ async def test_other_partitions_are_searched_if_the_own_partition_has_no_leader(
 
 
 async def test_new_record_of_the_key_overtakes_the_backlog_of_the_other_partitions(monkeypatch):
-    cluster, views = mixed_topic(), []
+    cluster = mixed_topic()
+    views = []
     tail = await start_tail(cluster, LIMITED, views.append)
     await until(lambda: tail.view.counts.matched and tail.view.key_coverage.others.done)
     cluster.topics["orders"][OWN].append([(KEY, b"new")])

@@ -189,7 +189,8 @@ async def test_key_filter_gives_up_on_schema_decoding_after_many_failed_lookups(
     with StubRegistry() as stub:
         run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
         adapt = make_filter_adapter(registry_for(ConnectionConfig(schema_registry=stub.url)), run)
-        wanted, lookups = adapt(parse_filter("key=c42", 0)), 0
+        wanted = adapt(parse_filter("key=c42", 0))
+        lookups = 0
         for number in range(1_000):
             key = (number + 1 << 24).to_bytes(8, "big")
             try:
@@ -224,7 +225,8 @@ def test_partition_is_not_predicted_from_key_text_if_the_keys_are_schema_encoded
 
 
 def test_partition_of_an_empty_key_is_not_predicted_for_the_librdkafka_partitioner() -> None:
-    by_librdkafka, by_java = learned("crc32"), learned("murmur2")
+    by_librdkafka = learned("crc32")
+    by_java = learned("murmur2")
     by_librdkafka.observe(7, b"")
     assert by_librdkafka.evidence(b"c42").partition is not None
     assert by_librdkafka.evidence(b"").why_all == "librdkafka sends empty keys to any partition"

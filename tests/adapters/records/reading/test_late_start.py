@@ -34,9 +34,11 @@ def test_tail_reads_the_records_written_while_a_partition_was_unavailable_at_sta
     fault: str, start: Start, age_ms: int, first: int, has_gap: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def run() -> None:
-        cluster, now_ms = LogCluster(), time.time_ns() // 1_000_000
+        cluster = LogCluster()
+        now_ms = time.time_ns() // 1_000_000
         late, healthy = cluster.create("t", 2)
-        healthy.leader, respond = 2, cluster.respond
+        healthy.leader = 2
+        respond = cluster.respond
         for log in (late, healthy):
             log.append_at(*[now_ms - HOUR_MS] * 5)
 
@@ -54,7 +56,8 @@ def test_tail_reads_the_records_written_while_a_partition_was_unavailable_at_sta
         await asyncio.sleep(3)
         for log in (late, healthy):
             log.append_at(*[now_ms - age_ms] * 4)
-        late.leader, late.leader_epoch = 2, 1
+        late.leader = 2
+        late.leader_epoch = 1
         await asyncio.sleep(30)
         offsets = [[one.offset for one in tail.view.window if one.partition == index] for index in (0, 1)]
         assert offsets == [list(range(first, 9)), list(range(5 - getattr(start, "count", 0), 9))]

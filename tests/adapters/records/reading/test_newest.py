@@ -61,6 +61,7 @@ async def test_record_preview_does_not_read_tiered_storage() -> None:
     for local_start, log in enumerate(cluster.create("t", 2), 1):
         log.append_at(100)
         log.append_at(200)
-        log.local_start, log.remote_read_s = local_start, 0
+        log.local_start = local_start
+        log.remote_read_s = 0
     found = await fetch_recent_records(cluster.pool, cluster.topic("t"))
     assert ([one.place for one in found.records], found.left_out, len(cluster.fetches)) == ([(0, 1)], 1, 1)

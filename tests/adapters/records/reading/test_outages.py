@@ -43,7 +43,9 @@ async def restart_without_topics(cluster: LogCluster) -> None:
     """Restart brokers as in ZooKeeper mode, where they respond before they know any topic."""
     cluster.unreachable = set(BROKERS)
     await asyncio.sleep(6)
-    cluster.topics, cluster.topic_ids, cluster.unreachable = {}, {}, set()
+    cluster.topics = {}
+    cluster.topic_ids = {}
+    cluster.unreachable = set()
 
 
 @pytest.mark.parametrize("has_topic_ids", [True, False])
@@ -70,11 +72,14 @@ def test_tail_continues_if_a_restarted_broker_loads_the_tailed_topic_later_than_
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
-        logs, topic_id = cluster.topics["t"], cluster.topic_ids["t"]
+        logs = cluster.topics["t"]
+        topic_id = cluster.topic_ids["t"]
         await restart_without_topics(cluster)
-        cluster.topics["other"], cluster.topic_ids["other"] = logs, b"o" * 16
+        cluster.topics["other"] = logs
+        cluster.topic_ids["other"] = b"o" * 16
         await asyncio.sleep(8)
-        cluster.topics["t"], cluster.topic_ids["t"] = logs, topic_id
+        cluster.topics["t"] = logs
+        cluster.topic_ids["t"] = topic_id
         await asyncio.sleep(30)
         assert (tail.view.stopped, tail.view.is_complete) == (None, True)
 
@@ -117,7 +122,9 @@ def test_tail_reports_its_topic_as_deleted_if_the_topic_is_gone_after_a_cluster_
 
 def test_search_across_topics_reports_each_topic_recreation_once(monkeypatch: pytest.MonkeyPatch) -> None:
     async def run() -> None:
-        cluster, notes, messages = LogCluster(), LiveNotes(), []
+        cluster = LogCluster()
+        notes = LiveNotes()
+        messages = []
         for name in ("kept", "t1", "t2"):
             cluster.create(name)
         search = await start_search(cluster, TailSpec("kept,t1,t2"), lambda _: None)
@@ -181,7 +188,8 @@ def test_search_reports_the_missing_read_permission_if_an_acl_is_removed_while_r
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def run() -> None:
-        cluster, notes = LogCluster(), LiveNotes()
+        cluster = LogCluster()
+        notes = LiveNotes()
         for name in ("kept", "t"):
             cluster.create(name)
         search = await start_search(cluster, TailSpec("kept,t"), lambda _: None)

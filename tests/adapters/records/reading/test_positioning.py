@@ -76,7 +76,8 @@ async def test_start_time_before_the_oldest_record_resolves_to_the_log_start_if_
     log.append_at(600)
     log.roll()
     log.append_at(700, 800)
-    log.log_start, cluster.denied = 1, {"t"} if is_denied else set()
+    log.log_start = 1
+    cluster.denied = {"t"} if is_denied else set()
     (cursor,) = (await positioned_at(500, cluster)).cursors.values()
     assert (cursor.position, cursor.why_start_unknown is not None) == (position, is_denied)
 
@@ -91,7 +92,8 @@ async def test_start_offset_for_the_last_n_records_moves_back_to_allow_for_trans
         log.begin_transaction()
         log.end_transaction(commit=True)
     run = TailContext(TailSpec("t", start=LastRecords(count)), RecordBuffer(1 << 20, None))
-    run.topic_id, run.cursors[0] = cluster.topic_ids["t"], PartitionCursor(0, leader=1)
+    run.topic_id = cluster.topic_ids["t"]
+    run.cursors[0] = PartitionCursor(0, leader=1)
     await look_up_starts(run, cluster.pool, create_topic_lookup(cluster.pool, cluster, "t"))
     await adjust_starts_for_gaps(run, cluster.pool)
     assert run.cursors[0].position == first

@@ -158,7 +158,8 @@ async def test_tail_position_is_rewound_if_reading_is_cancelled_before_the_recor
 
 async def test_hung_fetch_can_be_abandoned_without_causing_a_partition_error() -> None:
     """This holds even if the connection is slow to close and the fetch is abandoned repeatedly."""
-    request_seen, ended = asyncio.Event(), asyncio.Event()
+    request_seen = asyncio.Event()
+    ended = asyncio.Event()
 
     class Silent(DeadLink):
         async def versions(self) -> dict[int, VersionRange]:
@@ -239,7 +240,8 @@ async def test_tail_fails_and_names_the_read_permission_if_the_fetch_is_denied()
 
 async def test_tail_rewinds_to_the_truncation_offset_and_reports_a_gap_if_the_log_diverged() -> None:
     run, cursor, reader = single_partition_reader()
-    cursor.position, cursor.last_epoch = 120, 4
+    cursor.position = 120
+    cursor.last_epoch = 4
     reader._claim_partitions()
     assert await process(reader, fetch_response(diverged_at=100), cursor) == []
     assert (cursor.position, cursor.last_epoch) == (100, -1)
@@ -295,7 +297,9 @@ async def test_log_divergence_without_a_leader_change_is_a_corrupt_batch_epoch(
 async def test_tail_fetch_size_depends_on_transfer_time_rather_than_network_latency(
     seconds: float, grows: bool
 ) -> None:
-    (run, _, _), pool, address = single_partition_reader(), BrokerPool(()), Address("127.0.0.1", 1)
+    run, _, _ = single_partition_reader()
+    pool = BrokerPool(())
+    address = Address("127.0.0.1", 1)
     pool.network.node(address).record_response(0.3)
     reader = BrokerReader(run, 1, pool.link(address, Lane.TAIL, timeout_s=1))
     before = reader._fetch_bytes

@@ -19,7 +19,8 @@ def record(offset: int, size: int = 10) -> Record:
 
 
 async def test_full_record_buffer_drops_its_oldest_records_and_reports_how_many() -> None:
-    keeper, given = RecordBuffer(1 << 20, None), 0
+    keeper = RecordBuffer(1 << 20, None)
+    given = 0
     for start in range(0, 20_000, 100):
         await keeper.take([record(start + n, size=n) for n in range(100)])
         given += 100
@@ -52,7 +53,9 @@ async def test_buffer_stays_within_its_memory_limit_when_records_arrive_one_at_a
 
 async def test_lazily_decoded_records_are_buffered_like_eagerly_decoded_records() -> None:
     chance = random.Random(3)
-    lazy, eager, offset = RecordBuffer(1 << 18, 1_000), RecordBuffer(1 << 18, 1_000), 0
+    lazy = RecordBuffer(1 << 18, 1_000)
+    eager = RecordBuffer(1 << 18, 1_000)
+    offset = 0
     for _ in range(300):
         size = chance.choice([1, 1, 3, 40, 300])
         some = [record(offset + n, chance.choice([0, 10, 999, 1_001])) for n in range(size)]
@@ -121,7 +124,8 @@ async def test_snapshot_of_the_record_buffer_is_unchanged_when_more_records_arri
 
 
 async def test_full_record_queue_blocks_until_records_are_taken_out() -> None:
-    handover, given = RecordQueue(), 0
+    handover = RecordQueue()
+    given = 0
 
     async def give() -> None:
         nonlocal given
@@ -142,7 +146,9 @@ async def test_full_record_queue_blocks_until_records_are_taken_out() -> None:
 
 async def test_the_bandwidth_limiter_waits_to_stay_within_its_budget() -> None:
     loop = asyncio.get_running_loop()
-    budget, started, spent = BandwidthLimiter(1_000_000), loop.time(), 0
+    budget = BandwidthLimiter(1_000_000)
+    started = loop.time()
+    spent = 0
     while loop.time() - started < 0.5:
         await budget.ready()
         budget.spend(50_000)

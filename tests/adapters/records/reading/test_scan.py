@@ -35,10 +35,12 @@ FILTERS = ["", "key=c42", "key=null", "key^=key-1", r"key~key-\d7", "value*=\"a\
 @pytest.mark.parametrize("text", FILTERS)
 @pytest.mark.parametrize("codec", [0, 4])
 def test_batch_scan_finds_the_same_records_as_filtering_each_record_separately(text: str, codec: int) -> None:
-    chance, wanted = random.Random(codec), parse_filter(text, 1_700_000_000_000)
+    chance = random.Random(codec)
+    wanted = parse_filter(text, 1_700_000_000_000)
     for _ in range(15):
         records: list[SampleRecord] = []
-        data, offset = b"", 50
+        data = b""
+        offset = 50
         for _ in range(chance.randint(1, 6)):
             part = some_records(chance, offset, chance.randint(1, 30))
             data += batch(part, codec=chance.choice([0, codec]), last=part[-1].offset + chance.randint(0, 3))
@@ -78,7 +80,8 @@ def test_batch_scan_skips_control_batches_and_aborted_transactions() -> None:
     def of(offset: int, producer: int, attributes: int) -> bytes:
         return batch([SampleRecord(offset, 1, b"k", b"v", [])], attributes=attributes, producer_id=producer)
 
-    transactional, control = 0x10, 0x30
+    transactional = 0x10
+    control = 0x30
     data = (
         of(0, 7, transactional) + of(1, 8, transactional) + of(2, 7, control) + of(3, 7, transactional)
         + of(4, -1, 0) + of(5, 8, control) + of(6, 7, control) + of(7, 8, transactional)

@@ -91,7 +91,8 @@ def test_healthy_leaders_are_read_before_a_hung_one_times_out(
 
 def test_search_reads_healthy_leaders_before_a_hung_one_times_out(cluster, run):
     async def scenario():
-        cluster.hung, cluster.create("u")[0].leader = {3}, 3
+        cluster.hung = {3}
+        cluster.create("u")[0].leader = 3
         search = await start_search(cluster, TailSpec("t,u", EARLIEST), lambda _: None)
         view = await until(search, lambda view: len(view.window) == 6)
         assert (unavailable(view), view.is_complete) == ([], False)
@@ -171,7 +172,8 @@ def test_late_leader_replays_only_future_records_that_may_be_new(cluster, run, b
     """Each letter is a record whose timestamp is old, now or in the future."""
 
     async def scenario():
-        log, now_ms = cluster.topics["t"][2], time.time_ns() // 1_000_000
+        log = cluster.topics["t"][2]
+        now_ms = time.time_ns() // 1_000_000
         log.append_at(*({"o": 40, "n": now_ms, "f": now_ms + 1_800_000}[age] for age in before + shown))
         delay(cluster, ApiKey.API_VERSIONS, 3)
         tail = await start_tail(cluster, TailSpec("t", LastRecords(back) if back else LATEST))

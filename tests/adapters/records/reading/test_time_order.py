@@ -49,7 +49,8 @@ def test_partitions_are_merged_by_timestamp_while_each_keeps_its_offset_order(
         [chance.randint(-1, 40) for _ in range(chance.randint(0, 30))] for _ in range(chance.randint(1, 5))
     ]
     monkeypatch.setattr(time_order, "_SEGMENT_RECORDS", chance.randint(1, 6))
-    order, given_on = TimestampMerger(), []
+    order = TimestampMerger()
+    given_on = []
     left = dict.fromkeys(range(len(times)), 0)
     while left:
         partition = chance.choice(sorted(left))

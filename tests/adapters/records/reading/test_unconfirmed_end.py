@@ -139,7 +139,8 @@ def test_following_tail_that_started_without_a_leader_reads_the_last_n_records_f
         log.leader = -1
         tail = await start_tail(cluster, TailSpec("t", LastRecords(2)))
         await asyncio.sleep(10)
-        log.leader, log.leader_epoch = 2, 1
+        log.leader = 2
+        log.leader_epoch = 1
         await asyncio.sleep(5)
         assert [record.offset for record in tail.view.window] == [3, 4]
         assert [gap.kind for gap in tail.view.account.gaps] == ["start-unknown", "unread"]

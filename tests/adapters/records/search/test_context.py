@@ -87,7 +87,8 @@ async def test_search_shows_matches_from_other_topics_if_reading_one_topic_fails
         ("a: It needs Read.",),
         False,
     )
-    c.damaged, c.is_dirty = 1, True
+    c.damaged = 1
+    c.is_dirty = True
     assert run.view().topics_without_matches == ()
     await stop(run, handing_on)
 

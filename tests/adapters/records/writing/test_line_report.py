@@ -49,7 +49,8 @@ def test_advice_admits_its_duplicates_if_the_lines_cannot_be_saved(tmp_path: Pat
 
 
 async def test_batch_in_flight_is_unknown_after_an_interruption(monkeypatch: pytest.MonkeyPatch) -> None:
-    cluster, is_stored = AdminCluster(), asyncio.Event()
+    cluster = AdminCluster()
+    is_stored = asyncio.Event()
     (log,) = cluster.create("orders")
     respond = cluster.respond
 

@@ -16,7 +16,8 @@ WEEK = {"retention.ms": "604800000", "cleanup.policy": "delete"}
 
 def warned_lines(configs: dict[str, str], records: list[NewRecord]) -> list[int]:
     """Return the lines that get a warning, and the negated number of a line that has expired."""
-    admin, lines = FakeAdmin(), list[int]()
+    admin = FakeAdmin()
+    lines = list[int]()
     admin.put("orders", ((1,),) * 6)
     preparer = RecordPreparer(admin.topics["orders"], configs, "crc32", lambda line, _: lines.append(line))
     for record in records:
@@ -46,7 +47,8 @@ def test_produce_warns_once_if_the_topic_would_expire_records_or_overwrite_their
 
 
 def test_produce_warns_once_if_copied_keys_hash_to_other_partitions_than_in_the_source() -> None:
-    own, other = crc32(b"k") % 6, (crc32(b"k") + 1) % 6
+    own = crc32(b"k") % 6
+    other = (crc32(b"k") + 1) % 6
     records = [
         NewRecord(b"v", b"k", number=1, source_partition=own),
         NewRecord(b"v", b"k", number=2, source_partition=6),

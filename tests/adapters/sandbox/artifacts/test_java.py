@@ -29,7 +29,8 @@ def nothing_installed(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_java_home_takes_precedence_over_the_path_variable(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    home, path = fake_java(tmp_path / "home", "21.0.2"), fake_java(tmp_path / "path", "17.0.15")
+    home = fake_java(tmp_path / "home", "21.0.2")
+    path = fake_java(tmp_path / "path", "17.0.15")
     monkeypatch.setenv("JAVA_HOME", str(tmp_path / "home"))
     monkeypatch.setenv("PATH", str(path.parent))
     assert (find_java().program, find_java().version) == (str(home), 21)

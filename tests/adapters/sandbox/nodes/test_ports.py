@@ -30,8 +30,10 @@ def test_two_sandboxes_get_different_ports_even_before_either_listens(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(ports, "LAST_PORT", ports.FIRST_PORT + ports._MIN_RANGE_SIZE)
-    a, b = sandbox_directory(tmp_path, "a"), sandbox_directory(tmp_path, "b")
-    of_a, of_b = ports.claim_ports(a, 80), ports.claim_ports(b, 80)
+    a = sandbox_directory(tmp_path, "a")
+    b = sandbox_directory(tmp_path, "b")
+    of_a = ports.claim_ports(a, 80)
+    of_b = ports.claim_ports(b, 80)
     assert not set(of_a) & set(of_b)
     (a / STATE_FILE).unlink()
     assert len(ports.claim_ports(sandbox_directory(tmp_path, "c"), 80)) == 80

@@ -23,18 +23,22 @@ from tests.adapters.client.connections.blocking.zookeeper_brokers import text
 from tests.support.patience import PROCESS_PATIENCE_S
 
 MIN_ISR = "min.insync.replicas"
-FROM_ZNODES, FROM_BROKER, WITHHELD = 2, 7, "withheld"
+FROM_ZNODES = 2
+FROM_BROKER = 7
+WITHHELD = "withheld"
 
 
 class Lab:
     """Brokers whose response for a topic differs from their default, so that a value reveals its source."""
 
     def __init__(self, cluster, zookeeper):
-        self.cluster, self.zookeeper = cluster, zookeeper
+        self.cluster = cluster
+        self.zookeeper = zookeeper
         self.configs = {MIN_ISR: str(FROM_ZNODES), "zookeeper.connect": str(zookeeper.ensemble)}
         self.topic_configs = {MIN_ISR: str(FROM_BROKER)}
         self.blocking_requests = 0
-        self._respond, cluster._response = cluster._response, self._response
+        self._respond = cluster._response
+        cluster._response = self._response
 
     def _response(self, api, version, body):
         if api != ApiKey.DESCRIBE_CONFIGS:

@@ -72,7 +72,8 @@ async def test_change_is_sent_where_the_ensemble_was_never_reached(lab, fault, m
 
 
 async def test_first_change_goes_ahead_of_the_session_that_makes_a_later_outage_evident(lab, monkeypatch):
-    is_released, serve = asyncio.Event(), lab.zookeeper._session
+    is_released = asyncio.Event()
+    serve = lab.zookeeper._session
 
     async def held(*arguments):
         await is_released.wait()

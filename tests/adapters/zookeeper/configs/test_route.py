@@ -230,7 +230,8 @@ async def test_running_process_checks_a_tls_ensemble_before_each_read(lab, statu
 
 async def lose_ensemble(lab, lookup, monkeypatch):
     """End the session of a running process, and make the lab's own server refuse connections."""
-    dial, old_port = srvr_module.dial, lab.zookeeper.ensemble.addresses[0].port
+    dial = srvr_module.dial
+    old_port = lab.zookeeper.ensemble.addresses[0].port
 
     def refuse_old_port(sockaddr, *args, **options):
         if sockaddr[1] == old_port:

@@ -34,7 +34,8 @@ def test_selector_polls_other_sockets_even_while_one_socket_has_buffered_respons
     ours, theirs = socket.socketpair()
     waiting, sender = socket.socketpair()
     with theirs, waiting, sender:
-        ahead, readiness = BufferedSocket(ours), SocketSelector()
+        ahead = BufferedSocket(ours)
+        readiness = SocketSelector()
         frame = b"\0\0\0\x03abc"
         theirs.sendall(100 * frame + frame[:5])
         sender.send(b"x")

@@ -62,7 +62,8 @@ async def test_relay_shows_whether_a_tls_server_is_running(script, wait_s, expec
 @pytest.mark.real_time
 async def test_wait_for_a_relay_is_not_mistaken_for_a_firewall(monkeypatch):
     monkeypatch.setattr(port_check, "_RELAY_WAIT_S", 0.7)
-    tunnel, (near, far) = CommandTunnel("relay {host} {port}"), socket.socketpair()
+    tunnel = CommandTunnel("relay {host} {port}")
+    near, far = socket.socketpair()
     monkeypatch.setattr(tunnel, "_open", lambda *_: near)
     ensemble = parse_ensemble(closed_port(), "zookeeper.connect")
     with far:

@@ -106,7 +106,8 @@ async def test_reading_a_znode_raises_an_authorization_error_if_an_acl_denies_th
 async def test_zookeeper_bulk_read_uses_multi_read_only_if_the_server_supports_it(
     server: FakeServer, opened: Opened, version: str | None, has_multi_read: bool, is_used: bool
 ) -> None:
-    server.version, server.has_multi_read = version, has_multi_read
+    server.version = version
+    server.has_multi_read = has_multi_read
     session = await connected(opened())
     paths = ["/controller_epoch", "/nothing", *["/cluster/id"] * 300]
     async with asyncio.timeout(PATIENCE_S):
@@ -172,7 +173,8 @@ async def test_thread_count_does_not_grow_with_zookeeper_watches_and_reconnects(
 async def test_recursive_watch_is_reported_as_unsupported_on_an_older_zookeeper_server(
     server: FakeServer, opened: Opened, version: str
 ) -> None:
-    server.version, server.has_multi_read = version, False
+    server.version = version
+    server.has_multi_read = False
     session = await connected(opened())
     async with asyncio.timeout(PATIENCE_S):
         while True:
@@ -360,7 +362,8 @@ async def test_closing_a_zookeeper_session_does_not_wait_for_the_kazoo_client_to
     """
     session = opened(None if host is None else Ensemble((Address(host, refused_port()),)))
     await until(lambda: session.failure or session.state is SessionState.CONNECTED)
-    is_heard, end = threading.Event(), session._stop_client
+    is_heard = threading.Event()
+    end = session._stop_client
 
     def stop_when_released() -> None:
         is_heard.wait()

@@ -86,7 +86,9 @@ def test_zookeeper_get_data_response_is_decoded() -> None:
 
 def test_long_list_of_znode_children_can_be_decoded_in_batches() -> None:
     names = [f"topic-{number}" for number in range(25)]
-    response, found, offset = got_names(names), list[str](), 4
+    response = got_names(names)
+    found = list[str]()
+    offset = 4
     while more := decode_children(response, offset, 10)[0]:
         offset = decode_children(response, offset, 10)[1]
         found += more

@@ -39,7 +39,8 @@ class Probe:
         while True:
             name, *arguments = self._lockstep.wait(lambda: self._job)
             random.seed(0)
-            self._result, self._job = getattr(self, name)(*arguments), None
+            self._result = getattr(self, name)(*arguments)
+            self._job = None
 
     def _serve(self, now, deadline):
         """Respond to queries until one sets the time."""

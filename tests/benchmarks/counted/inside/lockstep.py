@@ -25,7 +25,9 @@ TURN_S = 1e-6
 
 class _Waiter:
     def __init__(self, poll, deadline):
-        self.poll, self.deadline, self.result = poll, deadline, None
+        self.poll = poll
+        self.deadline = deadline
+        self.result = None
         self.turn = allocate_lock()
         self.turn.acquire()
 
@@ -34,7 +36,8 @@ class _Notification:
     """The lock on which `threading.Condition` waits, and with it events, queues, semaphores and futures."""
 
     def __init__(self, wait):
-        self._wait, self._is_locked = wait, False
+        self._wait = wait
+        self._is_locked = False
 
     def acquire(self, blocking=True, timeout=None):
         if self._is_locked and not (blocking and self._wait(lambda: not self._is_locked, timeout)):
@@ -89,7 +92,8 @@ class Lockstep:
         self._replace_threads()
 
     def _replace_selects(self):
-        select_files, select_keys = select.select, selectors.DefaultSelector.select
+        select_files = select.select
+        select_keys = selectors.DefaultSelector.select
 
         def wait_for_files(readers, writers, errors, timeout=None):
             self.wait(lambda: any(select_files(readers, writers, errors, 0)), timeout)
@@ -98,10 +102,13 @@ class Lockstep:
         def wait_for_keys(selector, timeout=None):
             return self.wait(lambda: select_keys(selector, 0), timeout)
 
-        select.select, selectors.DefaultSelector.select = wait_for_files, wait_for_keys
+        select.select = wait_for_files
+        selectors.DefaultSelector.select = wait_for_keys
 
     def _replace_threads(self):
-        start, bootstrap, first_turns = threading.Thread.start, threading.Thread._bootstrap, {}
+        start = threading.Thread.start
+        bootstrap = threading.Thread._bootstrap
+        first_turns = {}
 
         def enqueue_and_start(thread):
             first_turns[thread] = _Waiter(lambda: True, inf)
@@ -120,6 +127,7 @@ class Lockstep:
                 self._running.remove(thread)
                 self._pass_turn()
 
-        threading.Thread.start, threading.Thread._bootstrap = enqueue_and_start, run_in_turn
+        threading.Thread.start = enqueue_and_start
+        threading.Thread._bootstrap = run_in_turn
         threading.Thread.is_alive = lambda thread: thread in self._running
         threading.Thread.join = lambda thread, timeout=None: self.wait(lambda: not thread.is_alive(), timeout)

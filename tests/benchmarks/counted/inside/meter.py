@@ -71,5 +71,6 @@ class LongestCallback:
         handle_class._run = run_and_compare
 
     def take(self):
-        longest, self._calls = self._calls, 0
+        longest = self._calls
+        self._calls = 0
         return longest

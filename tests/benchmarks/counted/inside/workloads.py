@@ -18,9 +18,13 @@ def metadata_log(topics):
     from ktui.adapters.timeline.kinds import EventKind
     from tests.support.clusters.log_storm import LogStorm
 
-    log, stamp = LogStorm(topics, 20), Stamp(SourceName.METADATA_LOG, 1.0)
-    state, storm, changes = b"".join(log.state()), b"".join(log.storm()), log.changes
-    image, reducer = MetadataImage(defaults=TopicSettings(1, 604_800_000, -1, "delete")), TimelineReducer()
+    log = LogStorm(topics, 20)
+    stamp = Stamp(SourceName.METADATA_LOG, 1.0)
+    state = b"".join(log.state())
+    storm = b"".join(log.storm())
+    changes = log.changes
+    image = MetadataImage(defaults=TopicSettings(1, 604_800_000, -1, "delete"))
+    reducer = TimelineReducer()
     yield
     for batch in iter_log_batches(state):
         run_steps_sync(image.load_batch(batch))
@@ -59,7 +63,8 @@ def metrics_response(groups):
     from tests.tui.builders import large
     from tests.tui.group_builders import detail, listed, part, view
 
-    snapshot, indexes = large(groups, 20), range(20)
+    snapshot = large(groups, 20)
+    indexes = range(20)
     names = [topic.name for topic in snapshot.topics]
     ends = {(name, index): (9_000, 0.0) for name in names for index in indexes}
     details = {
@@ -84,7 +89,8 @@ def planner(partitions):
     from ktui.adapters.placement.model import BalanceGoal
     from tests.adapters.placement.layouts import MIB, after_bytes, build
 
-    random, racks = Random(1), [range(first, 10, 3) for first in (1, 2, 3)]
+    random = Random(1)
+    racks = [range(first, 10, 3) for first in (1, 2, 3)]
     entries = [
         (random.randint(50 * MIB, 100 * MIB), tuple(map(random.choice, random.sample(racks, 3))))
         for _ in range(partitions)

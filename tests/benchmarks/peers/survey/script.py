@@ -262,7 +262,9 @@ def delete():
 
 def totals_by_prefix():
     """Sum topics and partitions. librdkafka cannot read sizes, so this does less than ktui."""
-    topics, partitions, offline = Counter(), Counter(), Counter()
+    topics = Counter()
+    partitions = Counter()
+    offline = Counter()
     for name, topic in admin().list_topics().topics.items():
         prefix = re.match(r"[._-]*[^._-]*.?", name)[0]
         topics[prefix] += 1

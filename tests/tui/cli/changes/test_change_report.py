@@ -34,7 +34,8 @@ def admin(monkeypatch, tmp_path) -> FakeAdmin:
 
     @asynccontextmanager
     async def open_cluster(target, **_):
-        done, executor = AsyncMock(return_value=True), executor_for(admin, target, tmp_path)
+        done = AsyncMock(return_value=True)
+        executor = executor_for(admin, target, tmp_path)
         yield SimpleNamespace(
             operator=executor, wait_until_reachable=done, snapshot=done, reads_configs_safely=done
         )
@@ -68,7 +69,8 @@ def report(admin, capsys):
     ],
 )
 def test_only_the_first_run_reports_a_change(report, line):
-    first, second = report(line), report(line)
+    first = report(line)
+    second = report(line)
     assert (first.changed, first.changes[0]["outcome"]["state"]) == (True, "done")
     assert (second.changed, second.error, "Changed" in second.text) == (False, None, False)
 
@@ -108,7 +110,8 @@ def test_dry_run_fails_only_if_kafka_rejects_the_change(report, admin, response,
     ("mode", "option"), [(Mode.ZOOKEEPER, ""), (Mode.UNKNOWN, ""), (Mode.KRAFT, "--read-only")]
 )
 def test_dry_run_sends_no_validation_that_could_do_harm(report, admin, mode, option):
-    admin.mode, admin.create = mode, AsyncMock()
+    admin.create = AsyncMock()
+    admin.mode = mode
     result = report(f"topic create new --dry-run {option}")
     assert (result.validated, "not validated" in result.text, admin.create.called) == (False, True, False)
 
@@ -147,7 +150,8 @@ def test_audit_log_has_the_old_values_except_secrets(report, tmp_path):
 
 def test_dry_run_does_not_trust_a_compatible_server_to_only_validate(report, admin):
     identity = replace(asyncio.run(admin.identity()), release=KAFKA_COMPATIBLE)
-    admin.identity, admin.create = AsyncMock(return_value=identity), AsyncMock()
+    admin.identity = AsyncMock(return_value=identity)
+    admin.create = AsyncMock()
     assert (report("topic create new --dry-run").validated, admin.create.called) == (False, False)
 
 

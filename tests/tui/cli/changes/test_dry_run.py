@@ -58,7 +58,8 @@ class StoppedError(Exception):
 
 def minimal_args(path: str) -> list[str]:
     """Return the command with a placeholder for each required parameter."""
-    command, args = COMMANDS[path], path.split()
+    command = COMMANDS[path]
+    args = path.split()
     for param in command.get_params(click.Context(command)):
         if param.required:
             args += ["1"] if isinstance(param, click.Argument) else [param.opts[0], "1"]

@@ -16,7 +16,8 @@ async def test_dead_server_gets_a_warning_but_one_that_forbids_srvr_does_not(mon
     ]
     monkeypatch.setattr(cluster_lookup, "look_up_cluster", AsyncMock(return_value=Mock(brokers=())))
     monkeypatch.setattr(server_status, "read_server_statuses", AsyncMock(return_value=servers))
-    connect_string, lines = ",".join(str(server.address) for server in servers), []
+    connect_string = ",".join(str(server.address) for server in servers)
+    lines = []
 
     await _check_zookeeper(ConnectionConfig(zookeeper=connect_string), connect_string, lines.append)
 

@@ -44,7 +44,8 @@ def dead_broker(scripted: ScriptedCluster) -> None:
 
 
 async def test_json_output_lists_a_broker_failure_before_the_resulting_events() -> None:
-    scripted, output = ScriptedCluster(), CapturedOutput()
+    scripted = ScriptedCluster()
+    output = CapturedOutput()
     scripted.load(A)
     lines = JsonEventPrinter(scripted.reducer.timeline)
     dead_broker(scripted)
@@ -66,7 +67,8 @@ def in_kolkata(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 @pytest.mark.usefixtures("in_kolkata")
 async def test_event_times_are_printed_in_utc() -> None:
-    scripted, output = ScriptedCluster(), CapturedOutput()
+    scripted = ScriptedCluster()
+    output = CapturedOutput()
     scripted.load(A)
     lines = GroupedEventPrinter(scripted.reducer.timeline)
     dead_broker(scripted)
@@ -75,7 +77,8 @@ async def test_event_times_are_printed_in_utc() -> None:
 
 
 async def test_group_of_related_events_is_printed_when_it_starts_and_when_it_resolves() -> None:
-    scripted, output = ScriptedCluster(), CapturedOutput()
+    scripted = ScriptedCluster()
+    output = CapturedOutput()
     scripted.load(A)
     lines = GroupedEventPrinter(scripted.reducer.timeline)
     dead_broker(scripted)

@@ -95,14 +95,13 @@ def test_status_watch_prints_an_error_instead_of_stale_data_if_the_cluster_is_un
     async def with_reachability(current: ClusterSnapshot) -> ClusterSnapshot:
         return current
 
-    cluster.check_ensemble, cluster.has_checked_ensemble = AsyncMock(), False
+    cluster.check_ensemble = AsyncMock()
+    cluster.has_checked_ensemble = False
     cluster.preliminary_snapshot = AsyncMock(return_value=None)
     cluster.with_migration = with_reachability
-    cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
-        snapshot,
-        with_reachability,
-        with_reachability,
-    )
+    cluster.snapshot = snapshot
+    cluster.with_reachability = with_reachability
+    cluster.with_internal_topics = with_reachability
     monkeypatch.setattr("ktui.adapters.live.oneshot.open_cluster", open_cluster)
     monkeypatch.setattr("ktui.adapters.polling.head_start.prefetch_metadata", skip_prefetch)
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))

@@ -79,7 +79,8 @@ async def test_group_that_makes_no_progress_is_reported_as_stuck_only_if_it_has_
     coordinator = WithMembers(["left", "read"], frozenset({"read"}))
     async with running(coordinator):
         brokers = {1: coordinator.address}
-        pool, snapshot = pool_of(brokers), snapshot_of(brokers)
+        pool = pool_of(brokers)
+        snapshot = snapshot_of(brokers)
         cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0, name=None))
         seen = await check_groups(cluster, snapshot, 0.5)
         await pool.close()
@@ -105,7 +106,8 @@ async def test_group_that_stopped_minutes_before_the_check_is_listed(
     coordinator = WithMembers(["dead"], frozenset())
     async with running(coordinator):
         brokers = {1: coordinator.address}
-        pool, snapshot = pool_of(brokers), snapshot_of(brokers)
+        pool = pool_of(brokers)
+        snapshot = snapshot_of(brokers)
         cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0, name=None))
         seen = await check_groups(cluster, snapshot)
         await pool.close()

@@ -88,14 +88,13 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
-    cluster.check_ensemble, cluster.has_checked_ensemble = AsyncMock(), False
+    cluster.check_ensemble = AsyncMock()
+    cluster.has_checked_ensemble = False
     cluster.with_migration = with_reachability
     cluster.preliminary_snapshot = AsyncMock(return_value=None)
-    cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
-        snapshot,
-        with_reachability,
-        with_reachability,
-    )
+    cluster.snapshot = snapshot
+    cluster.with_reachability = with_reachability
+    cluster.with_internal_topics = with_reachability
     monkeypatch.setattr(oneshot, "open_cluster", open_cluster)
 
 

@@ -147,7 +147,8 @@ async def test_status_looks_up_the_start_time_of_each_connector_failure_only_onc
             choice=KnownBrokers().choice,
         )
     )
-    target, dated = ConnectionConfig(connect=parse_web_addresses((stub.url,), ""), timeout_s=0.5), {}
+    target = ConnectionConfig(connect=parse_web_addresses((stub.url,), ""), timeout_s=0.5)
+    dated = {}
     stub.put("to-s3", "FAILED")
     for others in ((), (), ("to-gcs",)):
         for name in others:

@@ -85,7 +85,8 @@ async def test_offset_export_fails_if_acls_hide_the_offsets_of_a_consumed_topic(
     groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """A reset from the incomplete file would lose those offsets."""
-    groups.members["billing"], groups.hidden = [MEMBER], {"orders"}
+    groups.members["billing"] = [MEMBER]
+    groups.hidden = {"orders"}
     assert await export_offsets(ConnectionConfig(), ["audit", "billing"], []) == ExitCode.REFUSED
     assert "some offsets of billing are unknown: its committed offsets on orders" in capsys.readouterr().err
     with pytest.raises(

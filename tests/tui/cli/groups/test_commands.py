@@ -169,7 +169,8 @@ async def test_group_list_reports_lost_records_outside_the_table(
         await list_groups(ConnectionConfig(), with_lag=True, as_json=False, as_csv=as_csv)
         return capsys.readouterr()
 
-    (table, notes), (usual_table, usual_notes) = await list_with(47), await list_with(0)
+    table, notes = await list_with(47)
+    usual_table, usual_notes = await list_with(0)
     assert table == usual_table
     (note,) = set(notes.splitlines()) - set(usual_notes.splitlines())
     assert {"billing", "47"} <= set(note.split())

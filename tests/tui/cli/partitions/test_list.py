@@ -117,7 +117,8 @@ async def test_memory_does_not_grow_with_the_output(
     output: dict[str, bool], serve: Serve, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(printer, "MAX_FITTED_ROWS", 10)
-    table, peaks = rows(*[FULL] * 100), []
+    table = rows(*[FULL] * 100)
+    peaks = []
     for count in (10, 10, 60):  # The first run imports modules.
         serve(replace(CLUSTER, topics=TopicMap.of(Topic(f"t{n}", None, False, table) for n in range(count))))
         with (tmp_path / "out").open("w") as file, redirect_stdout(file):

@@ -8,15 +8,13 @@ import pytest
 
 from ktui.tui.cli.records.line_editor import LineEditor
 
-LEFT, RIGHT, UP, HOME, END, DELETE, BACKSPACE = (
-    "\x1b[D",
-    "\x1bOC",
-    "\x1b[A",
-    "\x1b[H",
-    "\x1b[4~",
-    "\x1b[3~",
-    "\x7f",
-)
+LEFT = "\x1b[D"
+RIGHT = "\x1bOC"
+UP = "\x1b[A"
+HOME = "\x1b[H"
+END = "\x1b[4~"
+DELETE = "\x1b[3~"
+BACKSPACE = "\x7f"
 KEYS = {BACKSPACE: termios.VERASE, "\x16": termios.VLNEXT}
 
 
@@ -50,7 +48,10 @@ def test_pasted_line_break_does_not_split_the_typed_record(key, stored):
 
 @pytest.mark.parametrize("seed", range(5))
 def test_screen_and_record_match_the_edits_on_a_line_that_spans_rows(seed):
-    screen, lines, before, after = pyte.Screen(10, 12), [], "", ""
+    screen = pyte.Screen(10, 12)
+    lines = []
+    before = ""
+    after = ""
     editor = LineEditor(
         KEYS, echo=pyte.Stream(screen).feed, deliver=lines.append, interrupt=pytest.fail, columns=lambda: 10
     )

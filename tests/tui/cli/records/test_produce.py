@@ -89,7 +89,9 @@ async def test_produce_counts_blank_json_input_lines_when_numbering_lines() -> N
 
 
 async def test_interrupted_produce_discards_a_truncated_last_input_line() -> None:
-    loop, chunks, seen = asyncio.get_running_loop(), [b"whole\ntrunc"], []
+    loop = asyncio.get_running_loop()
+    chunks = [b"whole\ntrunc"]
+    seen = []
 
     def read(_: int) -> bytes:
         if not chunks:

@@ -25,7 +25,9 @@ KEYS = {
     "\x03": termios.VINTR, "\x04": termios.VEOF, "\x7f": termios.VERASE, "\x15": termios.VKILL,
     "\x16": termios.VLNEXT, "\x17": termios.VWERASE,
 }  # fmt: skip
-PLAIN, KEYED, VALUE = TextLineParser(), TextLineParser(separator=b":", null=b"null"), (RecordPart.VALUE,)
+PLAIN = TextLineParser()
+KEYED = TextLineParser(separator=b":", null=b"null")
+VALUE = (RecordPart.VALUE,)
 
 
 @pytest.mark.parametrize("size", [1, 2, 5, 7, 4096])
@@ -130,7 +132,8 @@ async def test_lines_before_an_invalid_one_are_yielded_with_their_numbers(chunk_
 
 
 async def test_single_record_with_windows_line_endings_reaches_the_encoder() -> None:
-    document, encoders = b'{\r\n "a": 1\r\n}\r\n', Mock(encode_value=bytes.upper)
+    document = b'{\r\n "a": 1\r\n}\r\n'
+    encoders = Mock(encode_value=bytes.upper)
     records = InputRecords(
         TextLineParser(encoders=encoders), Mock(side_effect=[document, b""]), is_single_record=True
     )

@@ -45,7 +45,8 @@ def spec(**given: Any) -> TailSpec:
 
 
 def test_tail_starts_at_earliest_by_default_and_at_latest_when_following() -> None:
-    plain, following = spec(), spec(follows=True)
+    plain = spec()
+    following = spec(follows=True)
     assert (plain.start, plain.bytes_per_s, plain.follows) == (EARLIEST, None, False)
     assert (following.start, following.bytes_per_s) == (LATEST, DEFAULT_BYTES_PER_S)
     assert plain.filter.matches_all

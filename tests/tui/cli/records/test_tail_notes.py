@@ -27,7 +27,8 @@ FAILING = replace(HEALTHY, places=[PartitionPosition(2, 0, 0, 0, is_read=True, t
 
 
 def test_tail_reports_each_notice_only_once() -> None:
-    notes, view = LiveNotes(), replace(HEALTHY, notes=("expired",))
+    notes = LiveNotes()
+    view = replace(HEALTHY, notes=("expired",))
     assert [notes.take(view, now) for now in (0, 1)] == [["expired"], []]
 
 
@@ -77,7 +78,8 @@ def test_tail_summary_does_not_repeat_an_earlier_notice(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     async def run() -> None:
-        cluster, progress = LogCluster(), SearchProgress(is_wanted=True)
+        cluster = LogCluster()
+        progress = SearchProgress(is_wanted=True)
         (log,) = cluster.create("t")
         log.append([(b"k", b"v")] * 3)
         log.append([(b"k", b"v")] * 3)
@@ -108,7 +110,8 @@ def behind(bottleneck: Bottleneck | None, seconds_left: float = 80) -> TailSnaps
     ],
 )
 def test_tail_reports_a_lasting_backlog_each_minute_and_then_its_end(bottleneck, cause) -> None:
-    notes, message = LiveNotes(), f"The tail is 800,000 records behind: {cause}"
+    notes = LiveNotes()
+    message = f"The tail is 800,000 records behind: {cause}"
     assert [notes.take(behind(bottleneck), now) for now in (0, 4, 30, 70)] == [[], [message], [], [message]]
     assert notes.take(behind(bottleneck, seconds_left=1), 71) == []
     assert [notes.take(HEALTHY, now) for now in (72, 73)] == [["The tail has caught up."], []]

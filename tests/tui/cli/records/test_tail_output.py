@@ -30,7 +30,8 @@ async def json_writes(
     records: list[Record], formats: RecordFormats, registry: str | None = None
 ) -> list[bytes]:
     formats = tail_runner._output_formats(TailSpec("orders", formats=formats), (), as_json=True)
-    decoder, output = create_decoder(ConnectionConfig(schema_registry=registry), formats), Recorded()
+    decoder = create_decoder(ConnectionConfig(schema_registry=registry), formats)
+    output = Recorded()
     await tail_runner._RecordPrinter(output, lambda each: json_lines(each, decoder), decoder).print(records)
     return output.writes
 

@@ -87,7 +87,8 @@ def test_topic_keys_prints_binary_keys_as_base64_in_json_and_escapes_control_cha
 ) -> None:
     raw = [(42).to_bytes(8), b"\x1b[2J\x7f", "\x9b\u202e".encode(), b"\xff\xfe\xfd"]
     log.append([(key, b"v") for rank, key in enumerate(raw) for _ in range(len(raw) - rank)])
-    text, line = run("text"), run("json")
+    text = run("text")
+    line = run("json")
     assert (text + line).replace("\n", "").isprintable()
     listed = json.loads(line)["keys"]
     assert ([b64decode(key["key_base64"]) for key in listed], listed[0]["key"]) == (raw, "42")

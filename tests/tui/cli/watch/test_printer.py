@@ -9,7 +9,8 @@ from ktui.tui.cli.watch.printer import BackgroundPrinter
 
 def test_watch_drops_and_counts_excess_output_lines_while_its_pipe_is_blocked() -> None:
     reading, writing = os.pipe()
-    printer, long = BackgroundPrinter(writing, limit=2), "x" * 1_000_000
+    printer = BackgroundPrinter(writing, limit=2)
+    long = "x" * 1_000_000
     with os.fdopen(reading) as reader:
         assert [printer.print(line) for line in (long, "second", "third", "fourth")] == [0, 0, 0, 0]
         assert [reader.readline(), reader.readline()] == [f"{long}\n", "second\n"]

@@ -20,9 +20,11 @@ TOPICS = {
 
 def racked(brokers: int) -> ClusterSnapshot:
     """Return a healthy cluster with the racks a, b and c. `audit` has one replica, and `clicks` has two."""
-    ids, topics = range(1, brokers + 1), []
+    ids = range(1, brokers + 1)
+    topics = []
     for number, (name, count) in enumerate(TOPICS.items()):
-        factor, count = {"audit": 1, "clicks": 2}.get(name, 3), count * max(1, brokers // 25)
+        factor = {"audit": 1, "clicks": 2}.get(name, 3)
+        count = count * max(1, brokers // 25)
         rows = [
             partition(i, [ids[(7 * number + 2 + i + k) % brokers] for k in range(factor)])
             for i in range(count)

@@ -124,7 +124,8 @@ def test_brokers_screen_heading_shows_the_broker_count_and_the_quorum_leader() -
 
 
 def test_sorting_brokers_by_size_puts_the_largest_first_and_unknown_sizes_last() -> None:
-    store, disk = SizeStore(), (LogDirUsage("/a", None, 100, 30),)
+    store = SizeStore()
+    disk = (LogDirUsage("/a", None, 100, 30),)
     for id, held in {1: {}, 2: {"a": {0: 100}}, 3: {"a": {0: 100, 1: 200}, "b": {0: 400}}, 4: {}}.items():
         store.take(LogDirsObserved(Stamp(SourceName.POLL, NOW), id, disk, held))
     healthy = small()

@@ -46,7 +46,8 @@ def test_event_group_details_are_empty_if_the_group_has_only_one_event() -> None
 
 
 def test_event_details_wrap_a_long_topic_name_instead_of_truncating_it() -> None:
-    scripted, name = ScriptedCluster(), "long." * 20 + "end"
+    scripted = ScriptedCluster()
+    name = "long." * 20 + "end"
     scripted.load(topic("orders"))
     scripted.apply(scripted.topics(topic(name)))
     shown = entry_lines(scripted.reducer.timeline.view.stories[-1].entry(0), TIME_FORMAT, 80)

@@ -468,7 +468,8 @@ def test_group_panel_explains_why_it_cannot_show_any_lag() -> None:
         groups = view(listed("secret"), listed("new"), details={one.name: one for one in details})
         return plain(group_panel(facts(small(), groups=groups), 70, 8).rows[0].line)
 
-    new, secret = detail("new", part(0, None, 5)), replace(detail("secret"), is_partial=True, reason="needs")
+    new = detail("new", part(0, None, 5))
+    secret = replace(detail("secret"), is_partial=True, reason="needs")
     assert label(new) == "2 groups, loading…"
     assert label(new, secret) == "2 groups, lag unknown: requires Describe on Topic"
     assert label(new, detail("secret", part(0, None, 5))) == "2 groups, no committed offsets"
@@ -526,7 +527,8 @@ def test_broker_panel_title_says_controller_unknown_and_omits_the_reason() -> No
 
 
 def test_ongoing_outage_outranks_newer_events_and_a_long_name_leaves_the_verb() -> None:
-    scripted, orders = scripted_cluster.ScriptedCluster(), scripted_cluster.topic("orders")
+    scripted = scripted_cluster.ScriptedCluster()
+    orders = scripted_cluster.topic("orders")
     scripted.load(orders)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(scripted_cluster.without(orders, 2)))
     scripted.wait(600)
@@ -544,7 +546,8 @@ def test_ongoing_outage_outranks_newer_events_and_a_long_name_leaves_the_verb() 
 def test_change_during_a_broker_failure_does_not_displace_the_busiest_topics(
     after_s: int, is_first: bool
 ) -> None:
-    scripted, orders = scripted_cluster.ScriptedCluster(), scripted_cluster.topic("orders")
+    scripted = scripted_cluster.ScriptedCluster()
+    orders = scripted_cluster.topic("orders")
     scripted.load(orders)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(scripted_cluster.without(orders, 2)))
     change = TrafficChange("drop", scripted.now + after_s, 9_000, 3_900)

@@ -91,7 +91,8 @@ async def test_a_mark_moves_no_column_and_nearly_equal_rates_keep_their_rows(siz
 
 
 async def test_outage_comes_first_and_traffic_changes_do_not_displace_its_events() -> None:
-    scripted, orders = scripted_cluster.ScriptedCluster(), scripted_cluster.topic("orders")
+    scripted = scripted_cluster.ScriptedCluster()
+    orders = scripted_cluster.topic("orders")
     scripted.now = NOW - 700
     scripted.load(orders)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(scripted_cluster.without(orders, 2)))
@@ -211,5 +212,6 @@ async def test_exact_time_of_a_stop_is_shown_once_where_it_fits(
     async with console(kraft([topic(name, 1), *TOPICS]), size=size) as ui:
         stop = STOP._replace(may_be_earlier=not is_exact)
         await ui.move(rates({name: (0.0,) * 20, "topic-b": (9.0,) * 20}).with_changes({name: stop}))
-        clock, mark = ui.app.state.times.clock(STOP.at), ui.line_with("was 20")
+        clock = ui.app.state.times.clock(STOP.at)
+        mark = ui.line_with("was 20")
         assert (ui.text.count(clock), mark.count(clock), "7m ago" in mark) == (count, count, True)

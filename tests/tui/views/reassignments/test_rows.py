@@ -71,7 +71,8 @@ def test_reassignment_rate_is_not_distorted_by_a_delayed_screen_update() -> None
 
 
 def test_reassignment_rate_is_steady_across_bursts_and_drops_to_zero_when_copying_stops() -> None:
-    pace, rates = CopyRateTracker(), []
+    pace = CopyRateTracker()
+    rates = []
     for second in range(0, 122, 2):
         pace.update([move(min(second, 80) // 10 * 1_000)], float(second))
         rates.append(pace.rate_for(move(0)))

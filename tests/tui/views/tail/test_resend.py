@@ -231,7 +231,8 @@ async def test_resend_with_a_new_key_asks_for_a_partition_if_no_known_partitione
 async def test_new_record_with_a_text_key_among_long_keys_must_be_sent_twice(
     tails: Tails, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    admin, write = FakeAdmin(), produce_form.write
+    admin = FakeAdmin()
+    write = produce_form.write
     logs = InMemoryDeadLetters(admin)
     logs.make("orders", 1)
     logs.put(("orders", 0), (7).to_bytes(8), b"v")

@@ -26,7 +26,8 @@ async def test_tail_in_follow_mode_restarts_when_reopened_after_timing_out_in_th
 ) -> None:
     async with tail_of(tails) as ui:
         await publish_tail(ui, tails.last, numbered(0, 3))
-        first, view = tails.last.spec, screen_of(ui)
+        first = tails.last.spec
+        view = screen_of(ui)
         await ui.press("1")
         view._stop_if_hidden()
         await ui.press("8")

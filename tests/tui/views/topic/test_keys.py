@@ -222,7 +222,8 @@ async def test_keys_tab_in_a_replay_says_that_keys_are_not_recorded(
 ) -> None:
     async with keys_console() as ui:
         await ui.app.show_place(Location(ScreenName.TOPIC, "orders"))
-        view, state = ui.app.pages.view, ui.app.state
+        view = ui.app.pages.view
+        state = ui.app.state
         with monkeypatch.context() as patch:
             patch.setattr(state, "player", object())
             view._tabs["keys"].draw(state.snapshot.topics.get("orders"))

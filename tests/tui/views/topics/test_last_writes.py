@@ -108,7 +108,8 @@ async def test_last_write_query_is_retried_only_after_an_hour_if_the_brokers_do_
 async def test_last_write_times_are_fetched_in_batches_when_they_are_needed_for_sorting(
     leaders: Leaders,
 ) -> None:
-    snapshot, sampler = large(60, 2), SimpleNamespace(borrowed_bytes=0.0)
+    snapshot = large(60, 2)
+    sampler = SimpleNamespace(borrowed_bytes=0.0)
     cost_bytes = sample_cost_bytes(snapshot.topics.topic_at(0))
     target = SimpleNamespace(rates_bytes_per_s=20.5 * cost_bytes / BUDGET_SHARE)
     async with console(snapshot, first_screen="topics") as ui:

@@ -44,10 +44,8 @@ def test_topic_row_shows_the_settings_and_health_of_the_topic() -> None:
 
 
 def test_daily_topic_growth_is_projected_from_the_current_rate() -> None:
-    day, context = (
-        [spec.key for spec in rows.COLUMNS].index("day"),
-        rows.TopicRowContext(rates=RateRenderer(busy())),
-    )
+    day = [spec.key for spec in rows.COLUMNS].index("day")
+    context = rows.TopicRowContext(rates=RateRenderer(busy()))
     assert [texts(topic(name), context)[day] for name in ("orders", "invoices", "other")] == [
         "+31Gi",
         "0",
@@ -96,7 +94,8 @@ def test_single_replica_topic_has_no_warning_symbol_if_no_problem_is_reported() 
 
 
 def test_topic_columns_are_no_wider_than_their_content() -> None:
-    calm, long = kraft([topic("orders")]), kraft([topic("a" * 70), topic("b")])
+    calm = kraft([topic("orders")])
+    long = kraft([topic("a" * 70), topic("b")])
     assert rows.TopicColumnWidths.from_snapshot(calm) == (8, 6, 6)
     for brokers, label in (((1,), "HEALTH"), ((1, 2), "no spare")):
         fragile = kraft(

@@ -101,7 +101,8 @@ def describe_counts(counts: Counter[Role]) -> Line:
     runs: list[TextRun] = []
     for role in sorted(+counts):
         style = STYLES[role]
-        count, is_noun = counts[role], role in (Role.LEADER, Role.DISPLACED_LEADER)
+        count = counts[role]
+        is_noun = role in (Role.LEADER, Role.DISPLACED_LEADER)
         text = counted(count, style.label) if is_noun else f"{number(count)} {style.label}"
         runs += (TextRun(f"  {style.symbol}", style.tone), TextRun(f" {text}"))
     return tuple(runs) or (TextRun("  no replicas", Tone.MUTED),)

@@ -47,7 +47,8 @@ class BrokerColumn:
         titles = [f"{symbol} {name}".lstrip() for name in self.names] + [symbol + self.names[-1]]
         if self.not_up and len(self.brokers) > 1:
             # Without a count, a few failed brokers would look like the failure of the whole rack.
-            share, (name, short) = f"{self.not_up} of {len(self.brokers)}", self.names[-2:]
+            share = f"{self.not_up} of {len(self.brokers)}"
+            name, short = self.names[-2:]
             counts = [(name, share), (short, share)]
             if self.not_up < len(self.brokers):
                 counts.append((short, str(self.not_up)))

@@ -50,7 +50,8 @@ class PlacementMap(Vertical):
     DEFAULT_CSS = "PlacementMap > LinesPanel { height: auto; }"
 
     def __init__(self, state: ConsoleState, on_broker: Callable[[int], object]) -> None:
-        self._heading, self.grid = LinesPanel(), Grid()
+        self._heading = LinesPanel()
+        self.grid = Grid()
         super().__init__(self._heading, self.grid)
         self.display = False
         self.is_active = False
@@ -130,7 +131,8 @@ class PlacementMap(Vertical):
         return model
 
     def _update_selector(self) -> None:
-        before, self._matcher = self._matcher, Matcher(Query(self.name_filter), self._state.cluster_state)
+        before = self._matcher
+        self._matcher = Matcher(Query(self.name_filter), self._state.cluster_state)
         if self._matcher.cache_key != before.cache_key:
             selector = TopicSelector(lambda topic: self._matcher.matches_topic(topic))
             self._selector = None if self.name_filter.is_empty else selector
@@ -157,7 +159,8 @@ class PlacementMap(Vertical):
     @property
     def _column(self) -> BrokerColumn | None:
         """Return the brokers under the cursor, or None if it is on the topic's name."""
-        columns, index = self._map_layout.columns, self.grid.cursor_column
+        columns = self._map_layout.columns
+        index = self.grid.cursor_column
         return columns[index - 1] if 0 < index <= len(columns) else None
 
     @on(Grid.ColumnChosen)
@@ -179,7 +182,8 @@ class PlacementMap(Vertical):
     def _open(self, event: BigTable.Selected) -> None:
         """Navigate to the partitions of the cell or row under the cursor."""
         event.stop()
-        topic, column = event.key if isinstance(event.key, str) else None, self._column
+        topic = event.key if isinstance(event.key, str) else None
+        column = self._column
         if column is None:
             place = (
                 Location(ScreenName.TOPIC, topic, "partitions") if topic else Location(ScreenName.PARTITIONS)
@@ -192,7 +196,8 @@ class PlacementMap(Vertical):
 
     def _show_cursor(self) -> None:
         """Draw everything that depends on the cursor: its cell, the column titles and the heading."""
-        layout, current = self._map_layout, self._column
+        layout = self._map_layout
+        current = self._column
         if not layout.columns:
             return
         topic = title_with_prefix("TOPIC", self._model.prefix if self._model else "", layout.name_width - 1)
@@ -227,7 +232,9 @@ class PlacementMap(Vertical):
 
     def _describe_cursor(self) -> Line:
         """Return the name and the exact numbers of the cell under the cursor, or nothing if the map is not active."""
-        model, key, column = self._model, self.grid.cursor_key, self._column
+        model = self._model
+        key = self.grid.cursor_key
+        column = self._column
         if not self.is_active or model is None or key is None:
             return ()
         topic = model.source.topics.get(key) if isinstance(key, str) else None

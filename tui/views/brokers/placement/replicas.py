@@ -87,7 +87,8 @@ def count_cluster(snapshot: ClusterSnapshot, states: BrokerStates) -> Steps[Role
     counts: dict[int, Counter[Role]] = {}
     for broker, share in snapshot.shares.items():
         count = counts[broker] = Counter()
-        is_down, is_silent = states.is_down(broker), broker in states.silent
+        is_down = states.is_down(broker)
+        is_silent = broker in states.silent
         if is_silent or (is_down and broker not in states.stopping):
             count[Role.UNKNOWN if is_silent else Role.DOWN] = share.replicas
             continue

@@ -67,7 +67,9 @@ class WorstFirst:
         order = yield from sorted_in_steps(
             [key for keys in by_chunk.values() for key in keys], lambda key: key
         )
-        self._stalls, self._by_chunk, self._order = stalls, by_chunk, order
+        self._stalls = stalls
+        self._by_chunk = by_chunk
+        self._order = order
         return order
 
 
@@ -137,7 +139,8 @@ class PlacementRows(NamedRows):
     def row(self, index: int) -> Row:
         if index in self._prepared:
             return self._prepared[index]
-        layout, topic = self.source.layout, self._topic_at(index)
+        layout = self.source.layout
+        topic = self._topic_at(index)
         drawn = (topic and self._partition_cells(topic)) or self._summary_cells(index)
         replicas = ((*layout.margin, *cell) for cell in drawn)
         if topic is None:

@@ -45,7 +45,8 @@ class AccessTab(TopicTab):
             return
         self._reader.refresh_if_due()
         entries = self._reader.value or ()
-        has_cidr, grants = cluster_supports_cidr(self.state.snapshot), indirect_grants(self.state.snapshot)
+        has_cidr = cluster_supports_cidr(self.state.snapshot)
+        grants = indirect_grants(self.state.snapshot)
         rows = acl_rows.topic_rows(
             entries, topic.name, self.name_filter.matches, has_cidr=has_cidr, grants=grants
         )
@@ -77,7 +78,8 @@ class AccessTab(TopicTab):
     def open_row(self) -> None:
         """Show which ACLs determine the selected principal's permissions on the topic."""
         principal = str(self.table.cursor_key)
-        has_cidr, grants = cluster_supports_cidr(self.state.snapshot), indirect_grants(self.state.snapshot)
+        has_cidr = cluster_supports_cidr(self.state.snapshot)
+        grants = indirect_grants(self.state.snapshot)
         lines = acl_rows.access_explanation_lines(
             self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr, grants=grants
         )

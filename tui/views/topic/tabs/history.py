@@ -95,7 +95,8 @@ class HistoryTab(TopicTab):
 
     def _selected_event_broker(self) -> int | None:
         """Return the ID of the broker that caused the selected event, or None if there is none."""
-        model, index = self.table.model, self.table.cursor_index
+        model = self.table.model
+        index = self.table.cursor_index
         if not isinstance(model, topic_history.HistoryRows) or not 0 <= index < model.count:
             return None
         return model.found[index][0].broker

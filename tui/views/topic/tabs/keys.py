@@ -137,16 +137,15 @@ class KeysTab(TopicTab):
             from ktui.adapters.records.decoding.format_sample import sample_records
 
             self._decoder.samples = sample_records(topic.name, [key.record for key in stats.keys])
-            self._listed, self._model = (
-                stats,
-                TupleModel(key_rows.rows(stats.keys[:LISTED_KEYS], self._decoder)),
-            )
+            self._model = TupleModel(key_rows.rows(stats.keys[:LISTED_KEYS], self._decoder))
+            self._listed = stats
         self.table.empty_text = self._empty_text(self._sampling)
         self.table.show(EMPTY_MODEL if stats is None else self._model)
 
     def _empty_text(self, sampling: _Sampling) -> str:
         """Return the message that explains why the table has no rows."""
-        stats, error = sampling.reader.value, sampling.reader.error
+        stats = sampling.reader.value
+        error = sampling.reader.error
         if stats is not None and stats.keys:
             return self.name_filter.no_match_message
         if sampling.progress is not None:
@@ -161,10 +160,12 @@ class KeysTab(TopicTab):
 
     def heading(self) -> Sequence[Line]:
         """Return the summary of the sample, with its age or the progress of the next one."""
-        sampling, stats = self._sampling, self._stats
+        sampling = self._sampling
+        stats = self._stats
         if sampling is None or stats is None:
             return ()
-        note, age_s = "", sampling.reader.age_s() or 0.0
+        note = ""
+        age_s = sampling.reader.age_s() or 0.0
         if sampling.progress is not None:
             note = f". {sampling.progress}"
         elif age_s >= _MIN_SHOWN_AGE_S:
@@ -173,7 +174,8 @@ class KeysTab(TopicTab):
 
     def top_key(self, topic: Topic, partition: int) -> Line:
         """Describe a partition's most frequent key. Sampling is costly, so only visiting this tab starts it."""
-        sampling, stats = self._sampling, self._stats
+        sampling = self._sampling
+        stats = self._stats
         if self.state.player is not None or self._refusal():
             return ()
         if sampling is None or stats is None or sampling.topic.id != topic.id:
@@ -194,7 +196,8 @@ class KeysTab(TopicTab):
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the failure of the last refresh, and the partitions that the sample could not read."""
-        sampling, stats = self._sampling, self._stats
+        sampling = self._sampling
+        stats = self._stats
         if sampling is None or stats is None:
             return ()
         taken_at = self.state.now() - (sampling.reader.age_s() or 0.0)
@@ -208,10 +211,12 @@ class KeysTab(TopicTab):
         """Tail the selected key. A filter would show a masked key, so its partition is tailed instead."""
         from ktui.tui.views.tail.trace_form import key_filter
 
-        stats, index = self._stats, self.table.cursor_key
+        stats = self._stats
+        index = self.table.cursor_key
         if stats is None or not isinstance(index, int):
             return
-        key, view = stats.keys[index], self.context.view
+        key = stats.keys[index]
+        view = self.context.view
         is_long = len(key.record.key or b"") > _MAX_FILTER_KEY_BYTES
         expression = None if is_long else key_filter(key.record, self._decoder)
         if expression is None:

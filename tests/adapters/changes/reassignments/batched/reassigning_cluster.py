@@ -261,7 +261,8 @@ class ReassigningCluster(FakeAdmin):
         return {"responses": [{**names, "error_code": code}]}
 
     def _elect(self, request: Any) -> Mapping[str, Any]:
-        code, results = self.codes.get(ApiKey.ELECT_LEADERS, 0), []
+        code = self.codes.get(ApiKey.ELECT_LEADERS, 0)
+        results = []
         for one in request.topic_partitions:
             for index in () if code else one.partitions:
                 self.edit((one.topic, index), leader=self.row((one.topic, index)).replicas[0])
@@ -287,7 +288,8 @@ class ReassigningCluster(FakeAdmin):
         return {"results": [{"log_dir": path, "topics": topics, **volume} for path in self.directories]}
 
     def _alter_log_dirs(self, broker: int, request: Any) -> Mapping[str, Any]:
-        code, results = self.codes.get(ApiKey.ALTER_REPLICA_LOG_DIRS, 9), []
+        code = self.codes.get(ApiKey.ALTER_REPLICA_LOG_DIRS, 9)
+        results = []
         for directory in request.dirs:
             for topic in directory.topics:
                 self.named_dirs |= {

@@ -21,7 +21,8 @@ async def test_under_replication_check_rescans_only_the_topics_whose_metadata_ch
     for name in "abcd":
         cluster.put(name, ((1, 2),))
         cluster.edit((name, 0), isr=(1,))
-    watch, examined = ReplicationWatch(cluster), list[bytes]()
+    watch = ReplicationWatch(cluster)
+    examined = list[bytes]()
     await watch.refresh(IDLE)
     original = cluster_watch._lagging_replicas
 
@@ -39,7 +40,9 @@ async def test_under_replication_check_rescans_only_the_topics_whose_metadata_ch
 async def test_under_replication_check_backs_off_if_metadata_reads_are_slow(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    cluster, now, reads = ReassigningCluster(), [0.0], list[float]()
+    cluster = ReassigningCluster()
+    now = [0.0]
+    reads = list[float]()
     monkeypatch.setattr(cluster_watch, "time", SimpleNamespace(monotonic=lambda: now[0]))
 
     def take_a_second(_: ApiKey) -> None:

@@ -290,7 +290,8 @@ async def test_batched_reassignment_can_be_resumed_or_cancelled_from_a_version_1
     current = await killed_in_second_move(cluster)
     stored = Path(__file__).with_name("journal-format-1.json").read_text()
     current.path.write_text(stored.replace("/home/ops/.local/state/ktui", str(cluster.state_folder)))
-    cluster.copying["orders", 1].ticks_left, cluster.wait_s = 5, 10
+    cluster.copying["orders", 1].ticks_left = 5
+    cluster.wait_s = 10
     journal = cluster.journal()
     assert journal is not None
     assert journal.run_id != current.run_id

@@ -104,7 +104,8 @@ async def test_a_refused_reassignment_leaves_no_rollback_file(
 async def test_interrupted_batched_reassignment_tells_the_user_how_to_resume_or_cancel(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
-    change, reports = Reassign(MOVES, 5_000, moves_per_broker=1), list[ChangeProgress]()
+    change = Reassign(MOVES, 5_000, moves_per_broker=1)
+    reports = list[ChangeProgress]()
     plan = await executor.plan(change)
     assert "--max-moves 1 --execute" in plan.command
     task = asyncio.create_task(executor.apply(plan, typed="yes", report=reports.append))
@@ -121,7 +122,8 @@ async def test_interrupted_batched_reassignment_tells_the_user_how_to_resume_or_
 
 
 def test_reassigning_more_than_1000_partitions_requires_the_max_moves_option() -> None:
-    operation, many = ReassignOperation(), {("orders", index): (1,) for index in range(1_001)}
+    operation = ReassignOperation()
+    many = {("orders", index): (1,) for index in range(1_001)}
     operation.check(Reassign(many, moves_per_broker=5))
     with pytest.raises(ConfigError, match="--max-moves"):
         operation.check(Reassign(many))

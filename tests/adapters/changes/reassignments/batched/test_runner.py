@@ -179,7 +179,8 @@ async def test_move_is_skipped_if_another_reassignment_will_fill_the_destination
     cluster.put("other", ((3,),))
     cluster.duration = lambda key: 1_000 if key[0] == "other" else 1
     cluster.reassign(("other", 0), (4,))
-    cluster.other_bytes[4], cluster.sizes["other", 0] = 80 * SIZE, 4 * SIZE
+    cluster.other_bytes[4] = 80 * SIZE
+    cluster.sizes["other", 0] = 4 * SIZE
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), BatchSettings(None))
     assert cluster.started == [FIRST]
     assert evidence.notes == ("Skipped orders-1: the disk of broker 4 would be more than 85% full.",)
@@ -192,7 +193,9 @@ async def test_reassignment_to_a_full_disk_waits_for_another_reassignment_to_fre
         if report.startswith("Paused"):
             monkeypatch.setattr(scheduler, "_DELETION_WAIT_FACTOR", 0)
 
-    cluster.other_bytes[4], cluster.wait_s, cluster.on_report = 84 * SIZE, 10, end_wait
+    cluster.other_bytes[4] = 84 * SIZE
+    cluster.wait_s = 10
+    cluster.on_report = end_wait
     evidence = await cluster.run(cluster.plan(TO_FOUR, ((3, 4), (3, 2))))
     assert (cluster.started, evidence.is_complete) == ([SECOND, FIRST], True)
     assert any("broker 4 has yet to free the disk space" in report for report in cluster.reports)
@@ -365,7 +368,8 @@ async def test_reassignment_that_completes_despite_a_dead_replica_is_not_reporte
             cluster.reassign(FIRST, (4, 2))
             cluster.edit(FIRST, replicas=(4, 2), isr=(4,), leader=4)
 
-    cluster.before_request, cluster.on_tick = complete_between_reads, list_once_more
+    cluster.before_request = complete_between_reads
+    cluster.on_tick = list_once_more
     evidence = await cluster.run(plan_with_broker_2_dead(cluster, KEEPING_TWO))
     assert evidence.done == "Reassigned 1 partition."
     assert not any("cannot complete" in report for report in cluster.reports)
@@ -529,7 +533,8 @@ async def test_partition_move_does_not_start_while_its_topic_cannot_be_throttled
     cluster: ReassigningCluster,
 ) -> None:
     moves = cluster.plan(TO_FOUR)
-    topics, throttled = dict(cluster.topics), list[bool]()
+    topics = dict(cluster.topics)
+    throttled = list[bool]()
 
     def respond_without_topics(api: ApiKey) -> None:
         is_blank = api is ApiKey.DESCRIBE_CONFIGS and cluster.ticks == 1
@@ -590,7 +595,8 @@ async def test_partition_is_skipped_after_the_controller_refuses_its_reassignmen
 async def test_batched_reassignment_leaves_no_throttle_or_files_if_its_first_move_is_refused(
     cluster: ReassigningCluster, api: ApiKey, code: int, error: type[Exception]
 ) -> None:
-    cluster.codes[api], cluster.wait_s = code, 10
+    cluster.codes[api] = code
+    cluster.wait_s = 10
     with pytest.raises(error, match=r"^Nothing was reassigned: "):
         await cluster.run(cluster.plan(TO_FOUR))
     assert (cluster.throttles, list(cluster.state_folder.rglob("*.json"))) == ({}, [])

@@ -152,7 +152,8 @@ async def test_full_log_directory_cancels_a_move_only_if_the_directory_holds_the
 async def test_small_partition_moves_to_a_nearly_full_disk_if_the_usage_limit_is_100_percent(
     cluster: ReassigningCluster,
 ) -> None:
-    cluster.other_bytes, cluster.sizes = {3: 99 * SIZE}, {FIRST: SIZE // 10}
+    cluster.other_bytes = {3: 99 * SIZE}
+    cluster.sizes = {FIRST: SIZE // 10}
     evidence = await cluster.run(cluster.plan(OFF_ONE), replace(SETTINGS, limit=1))
     assert (evidence.is_complete, cluster.started) == (True, [FIRST])
 
@@ -217,7 +218,8 @@ async def test_new_replica_goes_to_the_second_log_directory_if_the_first_is_too_
 async def test_reassignment_counts_free_space_once_if_two_log_directories_share_a_disk(
     cluster: ReassigningCluster,
 ) -> None:
-    cluster.directories, cluster.other_bytes = ("/a", "/b"), {3: 84 * SIZE}
+    cluster.directories = ("/a", "/b")
+    cluster.other_bytes = {3: 84 * SIZE}
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
     assert (evidence.is_complete, cluster.started) == (False, [FIRST])
 

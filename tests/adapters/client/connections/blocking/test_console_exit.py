@@ -76,7 +76,8 @@ async def test_tui_waits_for_a_pending_zookeeper_backed_request_before_it_exits(
 def test_lock_on_a_brokers_state_file_cannot_be_acquired_while_the_process_is_exiting(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    lock, exiting = slots.FileLock(tmp_path / "1.json"), threading.Event()
+    lock = slots.FileLock(tmp_path / "1.json")
+    exiting = threading.Event()
     monkeypatch.setattr(slots, "_EXITING", exiting)
     exiting.set()
     assert not lock.try_acquire()

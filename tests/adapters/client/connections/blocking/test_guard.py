@@ -272,7 +272,8 @@ async def test_controller_election_proves_that_zookeeper_is_back_unless_the_clus
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
         cluster.zookeeper_up.set()
-        cluster.controller, cluster.is_migrating = controller, is_migrating
+        cluster.controller = controller
+        cluster.is_migrating = is_migrating
         with suppress(RequestWithheldError):
             await describe(link_to(pool))
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 1 + is_evidence
@@ -346,7 +347,8 @@ async def test_request_waiting_for_a_busy_broker_polls_only_that_brokers_state_f
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         await describe(link_to(pool, 2))
         await give_up_on(cluster, link_to(pool))
-        read, brokers = Slot.read, list[int | None]()
+        read = Slot.read
+        brokers = list[int | None]()
 
         def counting_read(slot: Slot) -> UnansweredRequest | None:
             brokers.append(slot.broker)
@@ -468,7 +470,9 @@ async def test_blocking_request_is_sent_only_where_the_policy_or_its_override_al
         policy = pool.guard.policy
         for reach in Reach:
             for is_overridden in (False, True):
-                policy.role, policy.reach, policy.is_overridden = role, lambda r=reach: r, is_overridden
+                policy.role = role
+                policy.reach = lambda r=reach: r
+                policy.is_overridden = is_overridden
                 cluster.received.clear()
                 with sending_as(purpose), suppress(DeniedByPolicyError):
                     await describe(link_to(pool))

@@ -34,7 +34,9 @@ async def wait_s(gate: RequestGate, lane: Lane, size: int = 0) -> int:
 
 @pytest.mark.parametrize("seed", range(3))
 def test_pollers_that_never_ask_stay_within_the_limit(monkeypatch: pytest.MonkeyPatch, seed: int) -> None:
-    sizes, seconds, largest = random.Random(seed), 1_000, 2 * LIMIT
+    sizes = random.Random(seed)
+    seconds = 1_000
+    largest = 2 * LIMIT
     moved = dict.fromkeys((Lane.READ, Lane.GROUPS, Lane.PROBE, Lane.FETCH), 0)
 
     async def poll(gate: RequestGate, lane: Lane) -> None:

@@ -16,7 +16,8 @@ def random_topics(rng: random.Random, count: int) -> list[T]:
     for number in range(count):
         size = rng.choice((0, 1, 2, 3, 7, 40))
         factor = rng.choice((0, 1, 3, 5))
-        is_mixed, is_sorted = rng.random() < 0.4, rng.random() < 0.5
+        is_mixed = rng.random() < 0.4
+        is_sorted = rng.random() < 0.5
         parts = []
         for index in range(size):
             replicas = tuple(rng.sample(range(9), factor))

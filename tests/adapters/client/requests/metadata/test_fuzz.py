@@ -44,7 +44,8 @@ def test_corrupted_metadata_that_still_decodes_gives_the_same_partitions_as_kio(
         data = metadata_response(version, random_topics(rng, rng.choice((1, 3, 5))))
         for _ in sweep(range(MUTATIONS), one_in=3):
             broken = mutated(rng, data)
-            result, oracle = decoded(version, broken), by_kio(version, broken)
+            result = decoded(version, broken)
+            oracle = by_kio(version, broken)
             if result is None or oracle is None:
                 continue
             read += 1

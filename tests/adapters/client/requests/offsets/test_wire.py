@@ -83,7 +83,8 @@ def test_corrupted_list_offsets_response_is_rejected_or_matches_kio(version: int
         data = offsets_response(version, random_topics(rng, rng.choice((1, 2, 4))))
         for _ in sweep(range(MUTATIONS), one_in=3):
             broken = mutated(rng, data)
-            result, oracle = decoded(version, broken), by_kio(version, broken)
+            result = decoded(version, broken)
+            oracle = by_kio(version, broken)
             if result is not None and oracle is not None:
                 read += 1
                 assert as_rows(result.answer) == rows_from_kio(version, oracle)
@@ -109,7 +110,8 @@ def test_list_offsets_decoder_skips_tagged_fields() -> None:
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_list_offsets_decoder_reuses_its_partition_list_if_only_the_offsets_change(version: int) -> None:
-    rng, decoder = random.Random(version), RepeatedResponses(version)
+    rng = random.Random(version)
+    decoder = RepeatedResponses(version)
     topics = random_topics(rng, 12)
     rows = []
     for number in range(5):
