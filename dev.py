@@ -349,7 +349,7 @@ def command_format(arguments: list[str]) -> None:
 def command_types(arguments: list[str]) -> None:
     """Check types with mypy in strict mode"""
     with locked_venv():
-        for targets in ([], ["dev.py"]):
+        for targets in ([], ["dev.py", "tools"]):
             run_check("mypy found type errors", VENV / "bin" / "mypy", *targets, *arguments)
 
 
@@ -362,7 +362,7 @@ def command_layers(arguments: list[str]) -> None:
 
 def command_shots(arguments: list[str]) -> None:
     """Regenerate screenshots/ from a real cluster (takes about 25 minutes)"""
-    exec_module("tests.tools.shots", *arguments)
+    exec_module("tools.shots", *arguments)
 
 
 def command_snapshots(arguments: list[str]) -> None:
@@ -372,12 +372,12 @@ def command_snapshots(arguments: list[str]) -> None:
 
 def command_demo(arguments: list[str]) -> None:
     """Record the incident for ktui demo on a real cluster"""
-    exec_module("tests.tools.demo_recording", *arguments)
+    exec_module("tools.demo_recording", *arguments)
 
 
 def command_man(arguments: list[str]) -> None:
     """Regenerate docs/ktui.1 and docs/permissions.md"""
-    exec_module("tests.tools.manual", *arguments)
+    exec_module("tools.manual", *arguments)
 
 
 def command_dist(arguments: list[str]) -> None:
@@ -388,7 +388,7 @@ def command_dist(arguments: list[str]) -> None:
         run_check(
             "the distributions failed verification",
             PYTHON,
-            ROOT / "tests" / "tools" / "distributions.py",
+            ROOT / "tools/distributions.py",
             DIST,
         )
         (wheel,) = DIST.glob("*.whl")
@@ -405,7 +405,7 @@ def command_dist(arguments: list[str]) -> None:
         run_check(
             "the single file failed verification",
             PYTHON,
-            ROOT / "tests" / "tools" / "single_file.py",
+            ROOT / "tools/single_file.py",
             temp_dir,
             DIST / "ktui.pyz",
         )
@@ -419,7 +419,7 @@ def command_dist(arguments: list[str]) -> None:
 def command_bundle(arguments: list[str]) -> None:
     """Build a Linux archive that needs no Python in dist/ (requires micromamba)"""
     os.chdir(ROOT)
-    exec_command([sys.executable, "-m", "tests.tools.bundle", *arguments])
+    exec_command([sys.executable, "-m", "tools.bundle", *arguments])
 
 
 def command_lock(arguments: list[str]) -> None:

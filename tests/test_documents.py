@@ -18,7 +18,7 @@ from ktui.tui.cli.root import command_line
 from ktui.tui.views.brokers import rows as broker_rows
 from ktui.tui.views.partitions import rows as partition_rows
 from ktui.tui.views.topics import rows as topic_rows
-from tests.tools import manual
+from tools import manual
 
 ROOT: Final = Path(__file__).resolve().parents[1]
 DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])

@@ -21,7 +21,7 @@ def integration(names: str) -> tuple[str, ...]:
 
 SHARDS: Final = {
     # Everything outside `tests/integration`.
-    "unit": ("test_*", "adapters/*", "benchmarks/*", "released/*", "tui/*", "widgets/*"),
+    "unit": ("test_*", "adapters/*", "benchmarks/*", "released/*", "tools/*", "tui/*", "widgets/*"),
     # The acceptance test; changes to topics, configs, users and quotas; lost responses; crossed cluster addresses.
     "changes": integration(
         "administration* application_acls core wrong_cluster topics_by_keyboard lost_responses quotas"

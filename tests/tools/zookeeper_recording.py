@@ -14,7 +14,7 @@ from confluent_kafka.admin import AdminClient
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.live import target
-from tests.tools.demo_recording import FOLDER, create_invoices, recorded, write_recording
+from tools.demo_recording import FOLDER, create_invoices, recorded, write_recording
 
 FILE: Final = Path(__file__).parents[1] / "tui" / "zookeeper.ktui"
 HEALTHY_S: Final = 30.0

@@ -19,7 +19,7 @@ from ktui.tui.cli.root import LazyGroup, command_line
 from ktui.tui.views.help.view import permissions_lines
 from ktui.widgets.text.cells import Tone
 from tests.adapters.changes.examples import EXAMPLES
-from tests.tools.permissions_page import permissions_markdown
+from tools.permissions_page import permissions_markdown
 
 ROOT = Path(__file__).parents[3]
 WIDTH = 78

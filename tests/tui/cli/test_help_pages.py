@@ -14,9 +14,9 @@ import pytest
 from ktui.tui.cli.examples import EXAMPLES, example_lines
 from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, command_path, command_summary
 from ktui.tui.cli.root import command_line
-from tests.tools import manual
 from tests.tui.cli.example_parser import check_values, parse
 from tests.tui.cli.ktui_runner import ktui
+from tools import manual
 
 VERBS = frozenset({
     "Cancel", "Check", "Compare", "Consume", "Create", "Delete", "Diagnose", "Elect", "Export", "Finalize", "Get",

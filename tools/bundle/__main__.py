@@ -4,9 +4,9 @@ import argparse
 import sys
 from pathlib import Path
 
-from tests.tools.bundle.archive import build_bundle
-from tests.tools.bundle.conda import write_lock
-from tests.tools.bundle.programs import ROOT, BuildError, log_step, require_programs
+from tools.bundle.archive import build_bundle
+from tools.bundle.conda import write_lock
+from tools.bundle.programs import ROOT, BuildError, log_step, require_programs
 
 
 def main() -> int:

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 from typing import Final
 
-ROOT: Final = Path(__file__).resolve().parents[3]
+ROOT: Final = Path(__file__).resolve().parents[2]
 _BINUTILS: Final = "Install binutils with apt or dnf"
 _PROGRAMS: Final = {
     "micromamba": "It is a single file that needs no root. Download it from "

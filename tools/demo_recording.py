@@ -20,7 +20,8 @@ from pathlib import Path
 from typing import Final
 
 from confluent_kafka import Consumer, ElectionType, KafkaException, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient
+from confluent_kafka.cimpl import NewTopic
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.web_address import parse_web_addresses
@@ -34,7 +35,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.adapters.recordings.payloads import payloads
 from tests.support.live import is_fully_loaded, target
 
-FILE: Final = Path(__file__).parents[2] / "adapters" / "recordings" / "demo.ktui"
+FILE: Final = Path(__file__).parents[1] / "adapters" / "recordings" / "demo.ktui"
 FOLDER: Final = Path("/tmp/ktui-demo")
 SHOWN_FOLDER: Final = "/var/lib/kafka"
 """The path that replaces `FOLDER` in the demo. It has the same length, because payloads store their sizes."""

@@ -12,8 +12,8 @@ from importlib.metadata import distributions
 from pathlib import Path
 from typing import Final
 
-from tests.tools.bundle import conda, elf
-from tests.tools.bundle.programs import ROOT, BuildError, log_step, run
+from tools.bundle import conda, elf
+from tools.bundle.programs import ROOT, BuildError, log_step, run
 
 _STDLIB: Final = f"lib/python{conda.PYTHON_VERSION}"
 _PACKAGES: Final = f"{_STDLIB}/site-packages"

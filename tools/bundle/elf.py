@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
-from tests.tools.bundle.programs import BuildError, run
+from tools.bundle.programs import BuildError, run
 
 GLIBC: Final = (2, 28)
 """The oldest supported glibc, which is that of RHEL 8 and Debian 10."""

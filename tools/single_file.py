@@ -1,6 +1,6 @@
 """Build a single-file ktui that needs only Python, and test it in an empty environment.
 
-As a program: ``python tests/tools/single_file.py ELSEWHERE FILE``; ELSEWHERE holds the environment ``venv``.
+As a program: ``python tools/single_file.py ELSEWHERE FILE``; ELSEWHERE holds the environment ``venv``.
 """
 
 from __future__ import annotations

@@ -29,9 +29,9 @@ from tests.support.clients.dead_letters import Written, spring_headers, write
 from tests.support.clients.independent import Librdkafka
 from tests.support.live import is_fully_loaded, target
 from tests.support.network.non_kafka_servers import closed_port
-from tests.tools.shaped_traffic import HISTORY_S, shaped_traffic
+from tools.shaped_traffic import HISTORY_S, shaped_traffic
 
-FOLDER: Final = Path(__file__).parents[2] / "screenshots"
+FOLDER: Final = Path(__file__).parents[1] / "screenshots"
 SIZE: Final = (100, 28)
 WIDE: Final = (160, 45)
 PATIENCE_S: Final = 120.0
@@ -151,7 +151,7 @@ def dead_letters() -> Iterator[Written]:
         value = b'{"order": %d, "amount": %d}' % (order, 100 + offset * 7)
         headers = spring_headers("invoices", 0, offset, exception, message.format(order))
         # The sample trace ends in the same root cause for every exception.
-        headers = [(name, text.partition(b"Caused by")[0]) for name, text in headers]
+        headers = [(name, text and text.partition(b"Caused by")[0]) for name, text in headers]
         yield Written("invoices", 0, b"c40", value)
         yield Written("invoices-dlt", 0, b"c40", value, headers)
 

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from tests.tools.bundle.elf import GLIBC
-from tests.tools.bundle.programs import ROOT, BuildError, run
+from tools.bundle.elf import GLIBC
+from tools.bundle.programs import ROOT, BuildError, run
 
 PYTHON_VERSION: Final = "3.13"
 LOCK: Final = ROOT / f"locks/bundle-{platform.machine()}.lock"

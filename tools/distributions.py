@@ -1,6 +1,6 @@
 """Build wheel and sdist and compare what they hold with the files of the repository.
 
-As a program: ``python tests/tools/distributions.py FOLDER`` builds into FOLDER; exit code 1 if contents differ.
+As a program: ``python tools/distributions.py FOLDER`` builds into FOLDER; exit code 1 if contents differ.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import tarfile
 import zipfile
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[1]
 PACKAGE_SOURCES = {
     "adapters": "ktui/adapters",
     "tui": "ktui/tui",

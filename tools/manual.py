@@ -1,4 +1,4 @@
-"""Write the manual page ``docs/ktui.1`` from the command line itself: ``python -m tests.tools.manual``."""
+"""Write the manual page ``docs/ktui.1`` from the command line itself: ``python -m tools.manual``."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from ktui.tui.cli.examples import example_lines
 from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.option_help import help_record
 from ktui.tui.cli.root import command_line
-from tests.tools.permissions_page import permissions_markdown
+from tools.permissions_page import permissions_markdown
 
-PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "ktui.1"
+PAGE: Final = Path(__file__).resolve().parents[1] / "docs" / "ktui.1"
 CODES: Final = (
     ("0", "Success. For status: the cluster is healthy."),
     (

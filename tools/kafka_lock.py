@@ -1,4 +1,4 @@
-"""Write the sandbox's lock file for a Kafka version: ``python -m tests.tools.kafka_lock 4.4.0``."""
+"""Write the sandbox's lock file for a Kafka version: ``python -m tools.kafka_lock 4.4.0``."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from jgo.maven import MavenContext
 
 from ktui.adapters.sandbox.locked_jars import release_name
 
-LOCKS: Final = Path(__file__).resolve().parents[2] / "adapters" / "sandbox" / "locks"
+LOCKS: Final = Path(__file__).resolve().parents[1] / "adapters" / "sandbox" / "locks"
 LOGGING: Final = "1.7.36"
 
 
@@ -22,6 +22,7 @@ def locked(version: str) -> str:
     wanted = f"org.apache.kafka:kafka_2.13:{version}+org.slf4j:{logger}:{LOGGING}"
     with tempfile.TemporaryDirectory() as folder:
         resolved = EnvironmentBuilder(MavenContext(), Path(folder)).from_endpoint(wanted).lockfile
+    assert resolved is not None
     lines = (
         f'"{jar.groupId}:{jar.artifactId}:{jar.version}" = "{jar.sha256}"\n' for jar in resolved.dependencies
     )

@@ -1,0 +1,1 @@
+"""The builders of what ktui ships or publishes. `dev.py` runs them."""
