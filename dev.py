@@ -301,11 +301,6 @@ def command_bench(arguments: list[str]) -> None:
     exec_module("tests.benchmarks.counted", *arguments)
 
 
-def command_bench_clusters(arguments: list[str]) -> None:
-    """Compare timings with those of the last release on real clusters (needs an idle machine)"""
-    exec_module("tests.benchmarks.timed", *arguments)
-
-
 def command_bench_peers(arguments: list[str]) -> None:
     """Measure ktui and other tools for the manual (can take over an hour)"""
     exec_module("tests.benchmarks.peers", *arguments)

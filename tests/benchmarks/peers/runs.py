@@ -12,7 +12,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
@@ -38,11 +38,10 @@ class Command:
 
 @dataclass(frozen=True, slots=True)
 class RunCost:
-    """The time and memory that a process used, and what it printed."""
+    """The time and memory that a process used."""
 
     seconds: float
     memory_mb: float
-    output: str = ""
     cpu_s: float = 0.0
     """The CPU time of the process and its children."""
 
@@ -62,7 +61,7 @@ def run(command: Command) -> RunCost | str:
     if ran.seconds > WAIT_S:
         return f"not within {WAIT_S:.0f} s"
     if code in command.codes and len(re.findall(command.answer, printed, re.MULTILINE)) == command.times:
-        return replace(ran, output=printed)
+        return ran
     sys.stderr.write(f"expected {command.answer!r} {command.times} times; it ended with {code}:\n")
     sys.stderr.write(f"{printed[-1500:]}\n")
     return "wrong answer" if code in command.codes else f"failed with {code}"

@@ -1,1 +1,0 @@
-"""Times ktui on real clusters, in turns with the last release."""
