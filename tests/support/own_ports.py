@@ -1,4 +1,4 @@
-"""Pytest plugin that keeps tests without servers from connecting to anything that they do not own."""
+"""Pytest plugin that keeps each test to the ports that it owns."""
 
 from __future__ import annotations
 
@@ -7,8 +7,10 @@ import socket
 from collections.abc import Iterator
 from typing import Final
 
+import platformdirs
 import pytest
 
+from ktui.adapters.sandbox.nodes import ports
 from tests.support import patience
 
 FIRST_FREE_PORT: Final = 10_000
@@ -50,4 +52,17 @@ def no_resolver() -> Iterator[None]:
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(socket, "getaddrinfo", getaddrinfo)
+        yield
+
+
+@pytest.fixture(autouse=True, scope="session")
+def shared_port_registry() -> Iterator[None]:
+    """Reserve the ports of real servers in one file for all test processes, although each has its own state directory.
+
+    Otherwise, another worker or shard could take the port of a broker that a test has killed and will restart.
+    """
+    shared = platformdirs.user_cache_path("ktui") / "tests"
+    own = ports.default_state_directory
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(ports, "default_state_directory", lambda: shared if patience.uses_servers else own())
         yield
