@@ -1,4 +1,4 @@
-"""A whole team watches a ZooKeeper outage, and the broker keeps serving. The evidence comes from the broker."""
+"""Thirty users watch a ZooKeeper outage, and the broker keeps serving. The evidence comes from the broker."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ from tests.support.clusters.broker_probe import BrokerProbe
 from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.network.zookeeper_gate import zookeeper_gate
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.programs.team import TEAM_SIZE, Team
+from tests.support.programs.team import CONCURRENT_STARTS, TEAM_SIZE, Team
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 HANDLERS: Final = 8
 """Kafka's default for `num.io.threads`."""
@@ -35,7 +35,6 @@ RETENTION: Final = f"{RETENTION_DAYS}d"
 RECORDS: Final = 20
 OBSERVED_S: Final = 35.0
 """Longer than a ZooKeeper session's timeout plus the interval at which configs are refreshed."""
-CONCURRENT_RUNS: Final = 5
 
 Options = Sequence[str]
 
@@ -118,13 +117,13 @@ def open_consoles(team: Team, variants: Sequence[Options], *, showing: str, coun
 
 
 def assert_outage_is_harmless(cluster: WatchedCluster, team: Team, latecomers: Sequence[Options]) -> None:
-    """Open more consoles and run `status` during an outage, and then examine the broker."""
+    """Open more consoles and run `status` for each user during an outage, and then examine the broker."""
     open_consoles(team, latecomers, showing=TOPIC, count=2 * len(latecomers))
     until = time.monotonic() + OBSERVED_S
     for console in team.consoles:
         console.press("down", "up", "r")
-    variants = [cluster.with_z, cluster.without_z] * TEAM_SIZE
-    with ThreadPoolExecutor(CONCURRENT_RUNS) as pool:
+    variants = islice(cycle([cluster.with_z, cluster.without_z]), TEAM_SIZE)
+    with ThreadPoolExecutor(CONCURRENT_STARTS) as pool:
         for status in pool.map(lambda options: team.run("status", "--json", *options), variants):
             assert json.loads(status.stdout)["brokers"], status.stderr
     time.sleep(max(0.0, until - time.monotonic()))

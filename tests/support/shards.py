@@ -62,7 +62,7 @@ SHARDS: Final = {
     ),
     # A migration with a rollback, a new listener, every state of an outage, and `status` throughout rolling restarts.
     "transitions": integration("migration_phases broker_transitions dead_broker"),
-    # A whole team, and each kind of process, in every kind of ZooKeeper outage, judged from the broker's side.
+    # Thirty users, and each kind of process, in every kind of ZooKeeper outage, judged from the broker's side.
     "footprint": integration("footprint*"),
     # Memory, requests and terminal output: when idle, and with many partitions, groups or records.
     "scale": integration("idle_console scale_*"),

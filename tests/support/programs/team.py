@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
+from itertools import islice
 from pathlib import Path
 from typing import Final
 
@@ -14,7 +15,9 @@ from ktui.adapters.client.connections.blocking.persistence import MARKER
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
-TEAM_SIZE: Final = int(os.environ.get("KTUI_TEST_TEAM_SIZE", "10"))
+TEAM_SIZE: Final = int(os.environ.get("KTUI_TEST_TEAM_SIZE", "30"))
+CONCURRENT_STARTS: Final = 5
+"""Starting takes a second of CPU time, so a whole team at once would run into ktui's own timeouts on two cores."""
 
 
 def age_files(directory: Path, *, hours: float) -> None:
@@ -35,15 +38,17 @@ class Team(ExitStack):
     def open_consoles(
         self, options: Iterable[Sequence[str]], *, showing: str, is_read_only: bool = True
     ) -> None:
-        """Open a console for each list of options, and wait until they all show a text."""
+        """Open a console for each list of options, a few at a time, and wait until they all show a text."""
         mode = ("--read-only",) if is_read_only else ()
-        opened = [
-            self.enter_context(Terminal(ktui(*mode, *words), columns=160, env=self._new_user()))
-            for words in options
-        ]
-        self.consoles += opened
-        for console in opened:
-            console.wait_for(showing, SERVER_PATIENCE_S)
+        remaining = iter(options)
+        while wave := list(islice(remaining, CONCURRENT_STARTS)):
+            opened = [
+                self.enter_context(Terminal(ktui(*mode, *words), columns=160, env=self._new_user()))
+                for words in wave
+            ]
+            self.consoles += opened
+            for console in opened:
+                console.wait_for(showing, SERVER_PATIENCE_S)
 
     def run(self, *words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
