@@ -307,7 +307,7 @@ def command_bench_peers(arguments: list[str]) -> None:
 
 
 def command_release_check(arguments: list[str]) -> None:
-    """Run or resume the release gate (takes a night; --status shows the results so far)"""
+    """Run or resume the release gate (takes hours; --jobs N runs checks side by side, and --status shows results)"""
     exec_module("tests.tools.release_check", *arguments)
 
 

@@ -156,8 +156,11 @@ def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
     """Return the number of workers for `-n auto`. A single file runs in pytest's own process."""
     if [path.is_file() for path in _paths(config)] == [True]:
         return 0
-    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    return min(cores + SPARE_WORKERS, MAX_WORKERS)
+    return min(usable_cores() + SPARE_WORKERS, MAX_WORKERS)
+
+
+def usable_cores() -> int:
+    return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
 
 
 @pytest.hookimpl(optionalhook=True)

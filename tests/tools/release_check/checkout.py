@@ -4,8 +4,20 @@ from __future__ import annotations
 
 import subprocess
 from pathlib import Path
+from typing import Final
 
 from tests.tools.release_check.record import GateError
+from tools.distributions import PACKAGE_SOURCES
+
+PRODUCT: Final = (
+    *PACKAGE_SOURCES,
+    "pyproject.toml",
+    "locks",
+    "Containerfile",
+    "tools/bundle",
+    "tools/single_file*",
+)
+"""The paths that decide what users run. Documents, tests and the other tools do not."""
 
 
 class Checkout:
@@ -29,6 +41,15 @@ class Checkout:
             return None
         return int(self._git("rev-list", "--count", f"{commit}..HEAD"))
 
+    def has_product_of(self, commit: str) -> bool:
+        return not self._git("diff", "--name-only", commit, "HEAD", "--", *PRODUCT)
+
+    def product_commit(self) -> str:
+        """Return the last commit that changed the product."""
+        return self._git("rev-list", "-1", "--abbrev-commit", "--abbrev=12", "HEAD", "--", *PRODUCT)
+
     def _git(self, *arguments: str) -> str:
         command = ["git", "-C", self.root, *arguments]
-        return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
+        # In a session of its own, git does not get the terminal's Ctrl-C, which would look like a negative result.
+        done = subprocess.run(command, capture_output=True, text=True, check=True, start_new_session=True)
+        return done.stdout.strip()

@@ -28,19 +28,28 @@ def report(statuses: Mapping[str, Status]) -> Iterator[str]:
                 (each.commit, each.result) == (attempt.commit, Result.FAILED) for each in status.attempts
             ):
                 yield f"{name}: failed and then passed on the same commit, so it may be flaky"
-    if older := sum(status.has_passed and status.commits_since > 0 for status in statuses.values()):
-        yield f"{counted(older, 'check')} passed on older commits. Rerun those that cover later changes."
+    passes = [
+        status for status in statuses.values() if status.latest and status.latest.result is Result.PASSED
+    ]
+    if outdated := sum(status.is_outdated for status in passes):
+        yield f"{counted(outdated, 'check')} passed on an older product, and must run again."
+    if behind := sum(status.has_passed and status.commits_since > 0 for status in passes):
+        yield (
+            f"{counted(behind, 'check')} passed before the latest changes to documents, tests or tools. "
+            "Rerun those that cover the changes."
+        )
 
 
 def _cells(status: Status) -> tuple[str, ...]:
     attempt = status.latest
     if attempt is None:
         return "not run", "", "", "", "", ""
+    product = "older product" if status.is_outdated else "same product"
     return (
-        attempt.result,
+        "outdated" if attempt.result is Result.PASSED and status.is_outdated else attempt.result,
         str(len(status.attempts)),
         "" if attempt.duration_s is None else str(timedelta(seconds=attempt.duration_s)),
         "" if attempt.passed is None else str(attempt.passed),
         "" if attempt.passed is None else str(sum(attempt.skipped.values())),
-        attempt.commit[:8] + (f" ({status.commits_since} behind)" if status.commits_since else ""),
+        attempt.commit[:8] + (f" ({status.commits_since} behind, {product})" if status.commits_since else ""),
     )

@@ -1,0 +1,69 @@
+"""Starts the command of a check, and ends every process that it leaves behind."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+import psutil
+
+_SCAN_INTERVAL_S: Final = 1.0
+
+
+class ProcessTree:
+    """A command and its descendants.
+
+    Brokers and consoles run in sessions of their own and can outlive their parents, so neither the process group nor
+    the final tree has them all. They are noted while the command runs. psutil never signals a reused pid.
+    """
+
+    def __init__(
+        self, command: Sequence[str], directory: Path, log: Path, settings: Mapping[str, str]
+    ) -> None:
+        with log.open("w") as output:
+            self._process = subprocess.Popen(
+                command,
+                cwd=directory,
+                env={**os.environ, **settings},
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                start_new_session=True,
+            )
+        self._members = {psutil.Process(self._process.pid)}
+        self._scanned_at = time.monotonic()
+
+    def poll(self) -> int | None:
+        """Return the command's exit code, or None while it runs."""
+        if time.monotonic() - self._scanned_at >= _SCAN_INTERVAL_S:
+            self._scan()
+        return self._process.poll()
+
+    def interrupt(self) -> None:
+        """Send what Ctrl-C would, so that the tests stop their clusters and remove their mounts."""
+        self._scan()
+        if self._process.poll() is None:
+            os.killpg(self._process.pid, signal.SIGINT)
+
+    def kill(self) -> None:
+        self._scan()
+        for member in self._members:
+            with suppress(psutil.Error):
+                member.kill()
+        self._process.wait()
+
+    def _scan(self) -> None:
+        found: set[psutil.Process] = set()
+        # Each search reads the whole process table. Parents come first, so that only orphans need another search.
+        for member in sorted(self._members, key=lambda process: process.pid):
+            if member not in found and member.is_running():
+                with suppress(psutil.NoSuchProcess):
+                    found |= {member, *member.children(recursive=True)}
+        self._members = found
+        self._scanned_at = time.monotonic()
