@@ -33,11 +33,22 @@ MAX_COMMITTED_BATCHES: Final = 10_000
 class CommittedBatches(NamedTuple):
     """The batches of committed transactions that lie behind the last stable offset."""
 
-    last_offsets: frozenset[int]
+    record_counts: Mapping[int, int]
+    """The number of records in each batch, by its last offset."""
     stop: int
     """The offset after the last of the batches."""
     uncommitted: int
     """The number of records before `stop` whose transactions are still open."""
+
+    def start_of_last(self, count: int) -> int | None:
+        """Return the offset of the first of the last `count` records, or None if there are fewer."""
+        for last, records in sorted(self.record_counts.items(), reverse=True):
+            if count <= records:
+                return (
+                    last - count + 1
+                )  # Compaction stops at the last stable offset, so the batch has no gaps.
+            count -= records
+        return None
 
 
 class StableEnd(NamedTuple):
@@ -58,7 +69,7 @@ class _Inspection:
         self.blocked_at: int | None = None
         """The offset of a record that is committed, or that may be because it cannot be read."""
         self._max_committed = max_committed
-        self._committed: list[int] = []
+        self._committed: dict[int, int] = {}
         self._open: defaultdict[int, list[tuple[int, int]]] = defaultdict(list)
         """The last offset and record count of each batch in a producer's open transaction."""
 
@@ -69,7 +80,7 @@ class _Inspection:
             return None
         stop = max(self._committed) + 1
         uncommitted = sum(count for batches in self._open.values() for last, count in batches if last < stop)
-        return CommittedBatches(frozenset(self._committed), stop, uncommitted)
+        return CommittedBatches(self._committed, stop, uncommitted)
 
     @property
     def is_done(self) -> bool:
@@ -96,7 +107,7 @@ class _Inspection:
             if batch.is_control:
                 ended = self._open.pop(batch.producer_id, None)
                 if ended and is_commit_marker(fetched.data, batch):
-                    self._committed += (last for last, _ in ended)
+                    self._committed.update(ended)
                     if len(self._committed) > self._max_committed:
                         return min(self._committed)
             elif batch.is_transactional:

@@ -5,7 +5,7 @@ compaction.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -13,6 +13,7 @@ from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.nearby import FETCH_BYTES, NearbyRecords
+from ktui.adapters.records.reading.open_transactions import move_stops
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.tail_spec import Isolation
@@ -27,27 +28,45 @@ _CONCURRENCY: Final = 4
 
 
 async def adjust_starts_for_gaps(run: TailContext, pool: BrokerPool) -> None:
-    """Move start offsets back so that a tail of the last N records gets N records despite gaps in offsets."""
+    """Move start offsets so that a tail of the last N records gets N records despite gaps and open transactions."""
     cursors = [cursor for cursor in run.cursors.values() if cursor.reaches_back]
-    await _adjust_starts(run, pool, cursors)
+    start = run.spec.start
+    generation = run.generation
+    if cursors and isinstance(start, LastRecords):
+        selected = [cursor for cursor in cursors if run.filter.includes_partition(cursor.partition)]
+        await move_stops(run, pool, selected)  # The last records may lie behind an open transaction.
+        if run.generation != generation:
+            return
+        windows = {cursor: window for cursor in selected if (window := _restart(cursor, start.count))}
+        if start.count <= MAX_COUNT_BACK and 0 < len(windows) <= _MAX_PARTITIONS:
+            await _adjust_starts(run, pool, windows)
     for cursor in cursors:
         cursor.reaches_back = False  # Only now may a running reader claim the partition.
 
 
-async def _adjust_starts(run: TailContext, pool: BrokerPool, cursors: Sequence[PartitionCursor]) -> None:
-    start = run.spec.start
-    generation = run.generation
-    cursors = [cursor for cursor in cursors if run.filter.includes_partition(cursor.partition)]
-    if (
-        not isinstance(start, LastRecords)
-        or not 0 < start.count <= MAX_COUNT_BACK
-        or not 0 < len(cursors) <= _MAX_PARTITIONS
-    ):
-        return
-    reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
-
+def _restart(cursor: PartitionCursor, count: int) -> range | None:
+    """Count back from a stop that may have moved. Return the offsets that may have gaps, or None if none matter."""
+    log_start = cursor.log_start or 0
     # A partition that was positioned late counts back from an earlier end than its current one.
-    windows = {cursor: range(cursor.start or 0, (cursor.start or 0) + start.count) for cursor in cursors}
+    start = cursor.start or 0
+    if cursor.stable_end is not None and (committed := cursor.stable_end.committed) is not None:
+        if (first := committed.start_of_last(count)) is not None:
+            cursor.start = cursor.position = first
+            return None
+        count -= sum(committed.record_counts.values())
+        start = cursor.stable_end.offset - count
+    elif cursor.hides_records is not None and cursor.stop is not None:
+        start = cursor.stop - count
+    cursor.start = cursor.position = max(log_start, start)
+    return range(start, start + count) if start > log_start else None
+
+
+async def _adjust_starts(
+    run: TailContext, pool: BrokerPool, windows: Mapping[PartitionCursor, range]
+) -> None:
+    generation = run.generation
+    cursors = list(windows)
+    reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
     probed = cursors[:_PROBED_PARTITIONS]
     if all(await asyncio.gather(*(_looks_dense(reader, one, windows[one]) for one in probed))):
         return

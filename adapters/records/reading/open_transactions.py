@@ -1,23 +1,32 @@
-"""The last step of a tail that does not follow: waiting for the records that open transactions hold back."""
+"""Waits for the records that open transactions hold back, in a tail that does not follow."""
 
 from __future__ import annotations
+
+from collections.abc import Iterable
 
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.held_back import wait_for_held_back
 from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 
 
 async def settle_transactions(run: TailContext, pool: BrokerPool) -> None:
-    """Once all else is delivered, move each held-back partition's stop as far as waiting allows."""
+    """Once all else is delivered, move the stops of the held-back partitions."""
     cursors = [cursor for cursor in run.cursors.values() if cursor.is_read]
+    is_read = all(cursor.is_done and cursor.pending_from is None for cursor in cursors)
+    if is_read and not run.is_delivering and run.stopped is None:
+        await move_stops(run, pool, cursors)
+
+
+async def move_stops(run: TailContext, pool: BrokerPool, cursors: Iterable[PartitionCursor]) -> None:
+    """Move the stop of each held-back partition as far as waiting allows."""
     held_back = {
         cursor.partition: range(cursor.stop, cursor.first_end)
         for cursor in cursors
         if cursor.stop is not None and cursor.first_end is not None
         if cursor.held_back and cursor.hides_records is None
     }
-    is_read = all(cursor.is_done and cursor.pending_from is None for cursor in cursors)
-    if not held_back or not is_read or run.is_delivering or run.stopped is not None:
+    if not held_back:
         return
 
     async def pace(size: int) -> None:

@@ -60,7 +60,7 @@ class PartitionCursor:
     """Whether open transactions hold back more than their own records, or None until that has been checked."""
     is_out_of_range: bool = False
     reaches_back: bool = False
-    """True if the start is a number of offsets before the end, and has not yet been adjusted for gaps."""
+    """True if the start counts back from the end, and has not yet been adjusted for gaps and open transactions."""
     needs_leader: bool = False
     preferred: int | None = None
     """The preferred read replica that the leader named."""
@@ -134,7 +134,7 @@ class PartitionCursor:
         """Return an uncommitted fetch as if only the committed batches up to `stop` were readable."""
         committed = self.stable_end and self.stable_end.committed
         assert committed is not None
-        visible = [batch for batch in fetched.visible if batch.last_offset in committed.last_offsets]
+        visible = [batch for batch in fetched.visible if batch.last_offset in committed.record_counts]
         return fetched._replace(visible=visible, readable_end=min(fetched.readable_end, committed.stop))
 
     @property

@@ -306,7 +306,10 @@ def _initialize_cursor(
     last = cursor.high_watermark if is_explicit else latest
     cursor.start = cursor.position = min(max(requested, earliest), max(last, earliest))
     cursor.missing_start = requested if is_explicit and requested != cursor.start else None
-    cursor.reaches_back = isinstance(start, LastRecords) and earliest < cursor.start < latest
+    is_held_back = not context.spec.follows and latest < watermark
+    cursor.reaches_back = isinstance(start, LastRecords) and (
+        is_held_back or earliest < cursor.start < latest
+    )
     cursor.stop = None if context.spec.follows else max(latest, cursor.start)
 
 

@@ -395,7 +395,7 @@ class BrokerReader:
             cursor.end = end
             cursor.high_watermark = part.high_watermark
             context.is_dirty = True
-        if cursor.stop is not None and cursor.first_end is not None and cursor.stable_end is None:
+        if cursor.stop is not None and cursor.first_end is not None and cursor.hides_records is not False:
             # A transaction that was open at the start may have ended, which makes more records readable.
             cursor.stop = max(cursor.stop, min(end, cursor.first_end))
         cursor.log_start = part.log_start if part.log_start >= 0 else cursor.log_start

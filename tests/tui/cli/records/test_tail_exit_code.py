@@ -18,7 +18,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
 from ktui.tui.cli.records import tail_runner
 from ktui.tui.cli.records.tail import tail
-from tests.support.clusters.log_cluster import FakePartition, LogCluster
+from tests.support.clusters.log_cluster import PRODUCER_ID, FakePartition, LogCluster
 
 WAIT_S = 10.0
 SPEC = TailSpec("orders", EARLIEST, follows=False, bytes_per_s=None, wait_s=WAIT_S)
@@ -196,9 +196,44 @@ async def test_second_run_is_advised_only_if_it_can_help(run, cluster, log, capf
     assert f"The result is incomplete. {advice}" in capfd.readouterr().err
 
 
-@pytest.mark.parametrize(("start", "matches"), [(LastRecords(1), 4), (Offset(6), 2)])
+@pytest.mark.parametrize(("start", "matches"), [(LastRecords(1), 2), (Offset(6), 2)])
 async def test_committed_records_behind_an_open_transaction_follow_any_start(run, log, start, matches):
     log.begin_transaction()
     for commits in (True, False, True):
         log.append_other_transaction(commits=commits)
     assert (await run(replace(SPEC, start=start)))[:2] == (0, matches)
+
+
+async def last_offsets(cluster: LogCluster, capfd: pytest.CaptureFixture[str], count: int) -> list[int]:
+    """Return the offsets that a complete `--from -N` prints from partition 0."""
+    spec = replace(SPEC, start=LastRecords(count))
+    assert await tail_runner.tail_topic(cluster.target, spec, as_json=True) == 0
+    printed = map(json.loads, capfd.readouterr().out.splitlines())
+    return [record["offset"] for record in printed if record["partition"] == 0]
+
+
+@pytest.mark.usefixtures("run")
+@pytest.mark.parametrize("count", [1, 2, 3, 4, 5, 6, 9, 20])
+async def test_last_records_count_the_committed_ones_behind_an_open_transaction(cluster, log, capfd, count):
+    log.append_gap(2)
+    log.begin_transaction()
+    log.append(PLAIN * 3, attributes=0x10, producer_id=PRODUCER_ID + 1)
+    for commits in (True, False, None):
+        log.append_other_transaction(commits=commits)
+    assert await last_offsets(cluster, capfd, count) == [0, 1, 2, 3, 4, 8, 9, 10, 11][-count:]
+
+
+@pytest.mark.usefixtures("run")
+@pytest.mark.parametrize("count", [1, 3, 4, 20])
+async def test_last_records_count_those_that_a_wait_releases(cluster, log, capfd, count):
+    log.begin_transaction()
+    log.append(PLAIN * 2)
+    end_later(log, 2)
+    assert await last_offsets(cluster, capfd, count) == list(range(8))[-count:]
+
+
+async def test_last_records_before_a_hanging_transaction_are_printed_after_one_wait(run, log):
+    log.begin_transaction()
+    log.append(PLAIN)
+    end_later(log, 1.5 * WAIT_S)
+    assert await run(replace(SPEC, start=LastRecords(2))) == (2, 4, ["open-transaction"])
