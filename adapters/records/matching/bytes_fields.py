@@ -54,7 +54,7 @@ class BytesFieldTest:
         return any(
             data in stored
             and (self._condition.holds(c.PartialRecord(data, data)) or self._notations.match_binary(data))
-            for data in self._select(documents)
+            for data in self._select(documents, has_bare_base64=reading.form is not TextForm.AVRO)
         )
 
     def candidates(self, stored: Sequence[bytes]) -> Iterator[int]:
@@ -62,8 +62,8 @@ class BytesFieldTest:
         for needle in self._needles:
             yield from compress(count(), map(contains, stored, repeat(needle)))
 
-    def _select(self, documents: Sequence[object]) -> Iterator[bytes]:
-        """Yield the bytes that each selected value may stand for."""
+    def _select(self, documents: Sequence[object], *, has_bare_base64: bool = True) -> Iterator[bytes]:
+        """Yield the bytes that each selected value may stand for. Only Avro's JSON labels its base64."""
         pending = [value for document in documents for value in self._path.select(document)]
         while pending:
             match pending.pop():
@@ -72,7 +72,7 @@ class BytesFieldTest:
                 case {"base64": str(text)}:
                     yield from _decode_base64(text)
                 case str(text):
-                    yield from _decode_base64(text)
+                    yield from _decode_base64(text) if has_bare_base64 else ()
                     if not text.isprintable():  # Avro and MessagePack show valid UTF-8 as text.
                         yield _encode(text)
 

@@ -219,3 +219,17 @@ async def test_search_of_bytes_is_incomplete_if_values_stay_compressed():
     made = records("value", TRACE * 9, gzip.compress)
     run = await search("value*=0x7c1e55", made, RecordFormats(DataFormat.AUTO, DataFormat.TEXT))
     assert run.view().has_undecoded
+
+
+@pytest.mark.parametrize(
+    ("text", "found"), [(".status==paid", [1]), (".status!=paid", [0]), (".status^=pai", [1])]
+)
+async def test_avro_string_is_not_decoded_as_base64(text, found, tmp_path):
+    fields = [{"name": name, "type": "string"} for name in ("status", "note")]
+    (schema := tmp_path / "order.avsc").write_text(
+        json.dumps({"type": "record", "name": "Order", "fields": fields})
+    )
+    target = ConnectionConfig(schema_files=(SchemaFile("orders", str(schema)),))
+    made = [record(0, b"k", b"\x10cGFpZA==\x08paid"), record(1, b"k", b"\x08paid\x00")]
+    spec = TailSpec("orders", filter=parse_filter(text, 0))
+    assert offsets(await search_with(spec, made, target, registry_for(target))) == found
