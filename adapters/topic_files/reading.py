@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple, NoReturn
@@ -10,11 +11,12 @@ from typing import Final, NamedTuple, NoReturn
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import decode_text_file, read_bytes
 from ktui.adapters.topic_files.model import API_GROUP, KIND, DeclaredTopic
-from ktui.adapters.topic_files.resources import declared_topics
+from ktui.adapters.topic_files.resources import declared_topics, resembles_topic
 from ktui.adapters.topic_files.yaml_nodes import MalformedError, parse_documents
 
 MAX_FILE_BYTES: Final = 16 << 20
 _SUFFIXES: Final = (".yaml", ".yml", ".json")
+_KIND_VALUE: Final = re.compile(r"""\bkind["']?[ \t]*:[\s"']*([\w -]{0,40})""")
 
 
 class TopicFiles(NamedTuple):
@@ -51,9 +53,18 @@ def _texts(path: str) -> Iterator[tuple[str, str]]:
     is_directory = os.path.isdir(expanded)  # noqa: PTH112 - `Path` raises an error for a name that is too long
     for file in _files_below(expanded) if is_directory else (path,):
         data = read_bytes(file, largest=MAX_FILE_BYTES)
-        # UTF-16 has a NUL after each letter. Such a file must be refused, not skipped.
-        if not is_directory or KIND.lower().encode() in data.replace(b"\0", b"").lower():
+        if not is_directory or _may_declare_topics(data):
             yield file, decode_text_file(data, file)
+
+
+def _may_declare_topics(data: bytes) -> bool:
+    """Return whether a file mentions the kind, or is Strimzi's and has a misspelled kind or none."""
+    # UTF-16 has a NUL after each letter. Such a file must be refused, not skipped.
+    text = data.replace(b"\0", b"").lower().decode("latin-1")
+    if KIND.lower() in text:
+        return True
+    kinds = set(_KIND_VALUE.findall(text))
+    return f"{API_GROUP}/" in text and (not kinds or any(map(resembles_topic, kinds)))
 
 
 def _files_below(directory: str) -> Iterator[str]:

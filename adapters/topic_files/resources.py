@@ -47,7 +47,7 @@ def declared_topics(document: Node, file: str, note: Note) -> Iterator[DeclaredT
     if kind.endswith("List") and "items" in fields:
         yield from declared_topics(fields["items"], file, note)
     elif (
-        version.startswith(f"{API_GROUP}/") and kind != f"{KIND}List" and (not kind or _resembles_topic(kind))
+        version.startswith(f"{API_GROUP}/") and kind != f"{KIND}List" and (not kind or resembles_topic(kind))
     ):
         if kind != KIND:
             raise MalformedError(line_of(fields.get("kind", document)), f"kind must be {KIND}")
@@ -62,13 +62,14 @@ def _may_hold_topics(document: MappingNode) -> bool:
     """Return whether to read a resource. Those of other kinds need not be valid."""
     scalars = [(key.value, value.value) for key, value in document.value if isinstance(value, ScalarNode)]
     if kinds := [value for key, value in scalars if key == "kind"]:
-        return any(kind == "List" or _resembles_topic(kind) for kind in kinds)
+        return any(kind == "List" or resembles_topic(kind) for kind in kinds)
     is_strimzi = any(key == "apiVersion" and value.startswith(API_GROUP) for key, value in scalars)
     return is_strimzi or any(key.tag == f"{STANDARD_TAG}merge" for key, _ in document.value)
 
 
-def _resembles_topic(kind: str) -> bool:
-    return KIND.lower() in kind.lower() or bool(get_close_matches(kind.lower(), [KIND.lower()], 1, 0.8))
+def resembles_topic(kind: str) -> bool:
+    """Return whether a kind may be meant as `KafkaTopic`. No other kind of Strimzi's mentions topics."""
+    return "topic" in kind.lower() or bool(get_close_matches(kind.lower(), [KIND.lower()], 1, 0.8))
 
 
 def _topic(fields: Mapping[str, Node], file: str, line: int, note: Note) -> DeclaredTopic:

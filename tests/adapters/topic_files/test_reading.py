@@ -156,3 +156,20 @@ def test_written_topics_read_back_equal_and_have_distinct_kubernetes_names(tmp_p
     resources = set(map(resource_name, names))
     assert len(resources) == len(names)
     assert all(re.fullmatch(r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?", name) for name in resources)
+
+
+@pytest.mark.parametrize(
+    "line", ["kind: KafkaTopc", 'kind: "Kafka Topic"', "kind: Topic", "knd: KafkaTopc", ""]
+)
+def test_misspelled_or_missing_kind_is_refused_in_a_directory(tmp_path: Path, line: str) -> None:
+    (tmp_path / "orders.yaml").write_text(ORDERS)
+    (tmp_path / "typo.yaml").write_text(ORDERS.replace("kind: KafkaTopic", line))
+    with pytest.raises(ConfigError, match=r"typo\.yaml: line \d: kind must be KafkaTopic"):
+        read_topic_files([str(tmp_path)])
+
+
+def test_other_resources_in_a_directory_need_not_be_valid(tmp_path: Path) -> None:
+    (tmp_path / "orders.yaml").write_text(ORDERS)
+    (tmp_path / "user.yaml").write_text(HEAD.replace("KafkaTopic", "KafkaUser") + "{{ if")
+    (tmp_path / "queue.yaml").write_text("apiVersion: sns.aws.upbound.io/v1\nkind: Topic\n{{ if")
+    assert list(read_topic_files([str(tmp_path)]).topics) == ["orders"]
