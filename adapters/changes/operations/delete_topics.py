@@ -226,8 +226,9 @@ def write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:
 
 
 def _plan_line(topic: DeleteTopic, impact: TopicImpact) -> str:
-    """Return a line with the topic's partition count, size and number of offsets."""
+    """Return a line with the topic's partition count, size, number of offsets and backup file."""
     size = "size unknown" if impact.size_bytes is None else format_size(impact.size_bytes, is_short=True)
     offsets = "offsets unknown" if impact.offsets is None else counted(impact.offsets, "offset")
     records = "no records" if impact.is_empty else offsets
-    return f"{topic.name}   {counted(impact.partitions or 0, 'partition')}   {size}   {records}"
+    backup = "" if topic.backup is None else f"   backup {topic.backup.path}"
+    return f"{topic.name}   {counted(impact.partitions or 0, 'partition')}   {size}   {records}{backup}"

@@ -64,9 +64,12 @@ def test_warning_names_the_shortest_period_that_includes_the_last_write(age_s, w
 
 
 @pytest.mark.parametrize("has_backup", [False, True])
-async def test_undo_refers_to_the_backups_if_there_are_any(stage, tmp_path, has_backup) -> None:
+async def test_plan_names_the_backups_if_there_are_any(stage, tmp_path, has_backup) -> None:
     topics = (DeleteTopic(one.name, backup_directory=tmp_path if has_backup else None) for one in BOTH.topics)
-    assert (str(tmp_path) in (await stage.plan(DeleteTopics(tuple(topics)))).undo) is has_backup
+    plan = await stage.plan(DeleteTopics(tuple(topics)))
+    assert (str(tmp_path) in plan.undo) is has_backup
+    files = [fact.partition("   backup ")[2] for fact in plan.facts]
+    assert files == [str(one.backup) if has_backup else "" for one in plan.definitions]
 
 
 async def test_interrupted_wait_for_the_quota_keeps_the_definition_of_a_topic_that_is_deleted(paths) -> None:
