@@ -47,4 +47,5 @@ async def find_topic_users(
         )
     groups_s = target.timeout_s if all_names is None else None  # A command's exit code depends on the groups.
     await search.run(brokers, within_s=_TIMEOUT_SHARE * target.timeout_s, groups_s=groups_s)
-    return {name: search.result(name) for name in counts}
+    gaps = search.gaps()
+    return {name: TopicUsers(search.users_of(name), gaps) for name in counts}

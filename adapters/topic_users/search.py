@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import partial
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.codec import ApiKey
@@ -29,7 +29,7 @@ from ktui.adapters.topic_users.mirrors import MirrorScan
 from ktui.adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
 from ktui.adapters.topic_users.names import guess_owner
 from ktui.adapters.topic_users.sources import TIMED_OUT, UserSources
-from ktui.adapters.topic_users.streams import application_of, group_users
+from ktui.adapters.topic_users.streams import GroupUsers, application_of
 
 if TYPE_CHECKING:
     from ktui.adapters.topic_users.connectors import ConnectorScan
@@ -86,7 +86,7 @@ class UserSearch:
         await asyncio.gather(*(attempt(check) for check in Check if check in self._pending))
 
     def result(self, topic: str) -> TopicUsers:
-        """Return the users of one of the topics that were found so far."""
+        """Return the users of one of the topics, after the search has ended or was cancelled."""
         return TopicUsers(self.users_of(topic), self.gaps())
 
     def users_of(self, topic: str) -> tuple[TopicUser, ...]:
@@ -100,8 +100,12 @@ class UserSearch:
             users = users if is_copy else _merge((*users, self._confirm(guess)))
         return users
 
+    @cached_property
+    def _group_users(self) -> GroupUsers:
+        return GroupUsers(self.groups, self._sources.topic_names or ())
+
     def _find_users(self, topic: str) -> Iterator[TopicUser]:
-        yield from group_users(topic, self.groups, self._sources.topic_names or ())
+        yield from self._group_users.users_of(topic)
         yield from self.mirrors.users_of(topic)
         if self._connectors is not None:
             yield from self._connectors.users_of(topic)

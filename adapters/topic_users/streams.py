@@ -6,9 +6,11 @@ the assignor `stream`, and a stopped one can only be guessed from the names of i
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
-from functools import partial
+from functools import cached_property, partial
 from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey
@@ -43,18 +45,11 @@ def application_of(topic: str, groups: Collection[str]) -> str | None:
     )
 
 
-def internal_topics_of(group: str, topics: Iterable[str], groups: Collection[str] = ()) -> list[str]:
-    """Return the topics that are named like internal topics of this group, and not of any other in `groups`."""
-    candidates = [topic for topic in topics if topic.startswith(f"{group}-")]
-    known = {group, *groups} if candidates else ()
-    return sorted(topic for topic in candidates if application_of(topic, known) == group)
-
-
 async def find_state_topics(sources: UserSources, group: GroupListing) -> tuple[list[str], bool]:
     """Return the changelogs of a group's application, and whether they are a guess. Raises AdapterError."""
     if group.type is not GroupType.STREAMS:
-        topics = internal_topics_of(group.name, await sources.all_topic_names())
-        return [topic for topic in topics if topic.endswith(CHANGELOG)], True
+        changelogs = (topic for topic in await sources.all_topic_names() if topic.endswith(CHANGELOG))
+        return sorted(topic for topic in changelogs if application_of(topic, (group.name,))), True
     send = partial(describe_topologies, names=[group.name])
     topology = (await sources.client.on_broker(ApiKey.STREAMS_GROUP_DESCRIBE, group.coordinator, send))[
         group.name
@@ -64,25 +59,46 @@ async def find_state_topics(sources: UserSources, group: GroupListing) -> tuple[
     return sorted(topology.changelogs), False
 
 
-def group_users(topic: str, scan: GroupScan, topic_names: Collection[str]) -> Iterator[TopicUser]:
-    """Yield the groups and Streams applications that use the topic. A group may be yielded more than once."""
-    for name, topology in scan.topologies.items():
-        if (user := _from_topology(topic, scan.listings[name], topology)) is not None:
-            yield user
-    if (owner := _classic_owner(topic, scan)) is not None:
-        yield owner
-    for name, report in scan.reports.items():
-        if (use := topics_of(report).get(topic)) is not None:
-            yield _consumer(scan, name, use, topic_names)
+class GroupUsers:
+    """The groups and Streams applications of a finished scan, indexed by topic."""
+
+    def __init__(self, scan: GroupScan, topic_names: Collection[str]) -> None:
+        self._scan = scan
+        self._topic_names = topic_names
+        self._users: defaultdict[str, list[TopicUser]] = defaultdict(list)
+        for name, topology in scan.topologies.items():
+            for topic in {*topology.sources, *topology.changelogs, *topology.repartitions}:
+                self._users[topic].append(_from_topology(topic, scan.listings[name], topology))
+        for name, report in scan.reports.items():
+            uses = topics_of(report)
+            is_guessed = _has_unknown_assignor(report) and self._has_internal_topics(name, uses)
+            for topic, use in uses.items():
+                self._users[topic].append(_consumer(scan, name, use, is_guessed=is_guessed))
+
+    def users_of(self, topic: str) -> Iterator[TopicUser]:
+        """Yield the users of a topic. A group may be yielded more than once."""
+        yield from self._users.get(topic, ())
+        if (owner := _classic_owner(topic, self._scan)) is not None:
+            yield owner
+
+    @cached_property
+    def _sorted_names(self) -> list[str]:
+        return sorted(self._topic_names)
+
+    def _has_internal_topics(self, group: str, consumed: Iterable[str]) -> bool:
+        """Return whether a topic is named like an internal topic of this group, and of no other."""
+        names = self._sorted_names
+        # In sorted order, a period follows the hyphen.
+        with_prefix = names[bisect_left(names, f"{group}-") : bisect_left(names, f"{group}.")]
+        candidates = (topic for topic in (*consumed, *with_prefix) if topic.startswith(f"{group}-"))
+        return any(application_of(topic, self._scan.listings) == group for topic in candidates)
 
 
-def _from_topology(topic: str, group: GroupListing, topology: Topology) -> TopicUser | None:
+def _from_topology(topic: str, group: GroupListing, topology: Topology) -> TopicUser:
     user = TopicUser(UserKind.STREAMS, Role.OWNER, group.name, _BY_TOPOLOGY, is_running=_is_running(group))
     if topic in topology.sources:  # A table's source topic can also be its changelog.
         return replace(user, role=Role.CONSUMER)
-    if topic in topology.changelogs:
-        return replace(user, holds=CHANGELOG)
-    return replace(user, holds=REPARTITION) if topic in topology.repartitions else None
+    return replace(user, holds=CHANGELOG if topic in topology.changelogs else REPARTITION)
 
 
 def _classic_owner(topic: str, scan: GroupScan) -> TopicUser | None:
@@ -97,7 +113,8 @@ def _classic_owner(topic: str, scan: GroupScan) -> TopicUser | None:
     return user if _has_unknown_assignor(report) else None
 
 
-def _consumer(scan: GroupScan, name: str, use: GroupUse, topic_names: Collection[str]) -> TopicUser:
+def _consumer(scan: GroupScan, name: str, use: GroupUse, *, is_guessed: bool) -> TopicUser:
+    """Return a group as a consumer. `is_guessed` says that only topic names suggest a Streams application."""
     group = scan.listings[name]
     report = scan.reports[name]
     evidence = "assigned members" if use.has_members else "committed offsets"
@@ -109,9 +126,7 @@ def _consumer(scan: GroupScan, name: str, use: GroupUse, topic_names: Collection
         return replace(user, kind=UserKind.STREAMS)
     if _has_streams_assignor(report):
         return replace(user, kind=UserKind.STREAMS, evidence=_BY_ASSIGNOR)
-    if _has_unknown_assignor(report) and internal_topics_of(
-        name, (*topics_of(report), *topic_names), scan.listings
-    ):
+    if is_guessed:
         return replace(user, kind=UserKind.STREAMS, evidence=_BY_INTERNAL_TOPICS, is_guess=True)
     return user
 
