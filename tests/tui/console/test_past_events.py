@@ -150,6 +150,35 @@ def test_outage_that_an_earlier_run_missed_while_it_was_disconnected_is_listed()
     assert join_past((), [(NOW - 900, NOW - 100)], past).added == past.groups
 
 
+def short_outages(*brokers: int) -> Past:
+    """Return a past in which these brokers were down in turn, each for 10 seconds of a minute."""
+    cluster = ScriptedCluster(LOG)
+    cluster.now = NOW - 600
+    cluster.load(ORDERS)
+    for broker in brokers:
+        cluster.apply(cluster.brokers(*{1, 2, 3} - {broker}), cluster.topics(without(ORDERS, broker)))
+        cluster.wait(10)
+        cluster.apply(cluster.brokers(1, 2, 3), cluster.topics(ORDERS))
+        cluster.wait(50)
+    return replace(QUIET, groups=cluster.event_groups)
+
+
+@pytest.mark.parametrize("brokers", [(2, 3), (2, 2)])
+@pytest.mark.parametrize("saved", [0, 1])
+def test_missed_outage_is_listed_although_another_was_saved_a_minute_from_it(brokers, saved) -> None:
+    past = short_outages(*brokers)
+    assert join_past([past.groups[saved]], [(NOW - 900, NOW - 100)], past).added == (past.groups[1 - saved],)
+
+
+def test_missed_outage_is_listed_although_a_new_topic_was_saved_just_before_it() -> None:
+    incidents = Timeline().incidents
+    entry = TimelineEntry(EventKind.TOPIC_CREATED, Stamp(SourceName.POLL, NOW - 630), topic="new")
+    incidents.add(entry, "topics")
+    saved = incidents.store.snapshot().stories
+    past = outage()
+    assert join_past(saved, [(NOW - 900, NOW - 100)], past).added == past.groups
+
+
 def test_json_starts_with_the_coverage_and_numbers_causes_first() -> None:
     coverage, *events = map(json.loads, past_json_lines(outage()))
     assert (coverage["kind"], coverage["source"], coverage["unknown"]) == (

@@ -84,24 +84,53 @@ def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: Past)
             return all(abs(at - saved_at) > _SAME_CHANGE_S for saved_at in known.get(_change(entry), ()))
         return not any(start <= at <= end for start, end in runs)
 
-    saved_spans = [
-        (_seen_at(group), _last_seen_at(group)) for group in history if EventKind.GAP not in group.counts
-    ]
+    noticed = _noticed(history, past.groups)
 
     def unsaved(group: EventGroup) -> EventGroup | None:
-        # A run that saved nothing around that time was disconnected, asleep, or between two polls.
-        begins_at = _seen_at(group) - _SAME_CHANGE_S
-        ends_at = _last_seen_at(group) + _SAME_CHANGE_S
-        was_noticed = any(first <= ends_at and begins_at <= last for first, last in saved_spans)
-        return _only(group, is_new) if was_noticed or past.sampled is not None else group
+        # A run that has not noticed the group was disconnected, asleep, or between two polls.
+        is_known = group in noticed or past.sampled is not None
+        return _only(unfinished(group), is_new) if is_known else unfinished(group)
 
     def is_filled(group: EventGroup) -> bool:
         is_continuous = past.source is not None and past.source.is_continuous
         return isinstance(group, Gap) and is_continuous and past.begins_at <= group.started_at
 
-    added = [rest for group in past.groups if (rest := unsaved(unfinished(group))) is not None]
+    added = [rest for group in past.groups if (rest := unsaved(group)) is not None]
     groups = sorted((*filterfalse(is_filled, history), *added), key=_seen_at)
     return JoinedPast(_numbered(groups), tuple(added))
+
+
+def _noticed(history: Sequence[EventGroup], past: Sequence[EventGroup]) -> set[EventGroup]:
+    """Return the groups of the past that an earlier run has seen.
+
+    Sources describe a minor change differently, so any saved event near it counts. An outage must have been saved
+    itself, and a saved one accounts for only the nearest.
+    """
+    spans = [(group, _seen_at(group), _last_seen_at(group), _outage_of(group)) for group in past]
+    noticed: set[EventGroup] = set()
+    for saved in (group for group in history if EventKind.GAP not in group.counts):
+        saved_at = _seen_at(saved)
+        ends_at = _last_seen_at(saved) + _SAME_CHANGE_S
+        saved_outage = _outage_of(saved)
+        distances: dict[EventGroup, float] = {}
+        for group, first, last, outage in spans:
+            if first <= ends_at and saved_at - _SAME_CHANGE_S <= last:
+                if outage is None:
+                    noticed.add(group)
+                elif outage == saved_outage:
+                    distances[group] = abs(first - saved_at)
+        if distances:
+            noticed.add(min(distances, key=distances.__getitem__))
+    return noticed
+
+
+def _outage_of(group: EventGroup) -> int | EventKind | None:
+    """Return the broker whose outage a group describes, the kind of any other outage, or None."""
+    if (head := group.head) is None:
+        return None
+    if head.kind in BROKER_UP_KINDS | BROKER_DOWN_KINDS:
+        return head.broker
+    return head.kind if head.kind in (EventKind.QUORUM_LOST, EventKind.UNCLEAN_ELECTION) else None
 
 
 def _only(group: EventGroup, is_wanted: Callable[[EntryBatch], bool]) -> EventGroup | None:
