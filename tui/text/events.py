@@ -410,4 +410,5 @@ def summarize_event_group(group: EventGroup) -> str:
     rest = ", ".join(part for part in (describe_consequences(group), describe_outcome(group)) if part)
     if not rest:
         return event_group_title(group)
-    return f"{event_group_title(group)}{'' if group.head is None else ':'} {rest}"
+    has_cause = group.head is not None or isinstance(group, Milestone)
+    return f"{event_group_title(group)}{':' if has_cause else ''} {rest}"

@@ -11,7 +11,8 @@ from typing import Final, Protocol
 from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.past.model import Past
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.timeline.milestones import Milestone, with_milestones
 from ktui.adapters.timeline.numbering import renumbered
 from ktui.adapters.timeline.timeline import Timeline
 from ktui.tui.cli.colour import colourise, supports_colour
@@ -90,7 +91,7 @@ class GroupedEventPrinter:
 
     def _changed_lines(self) -> Iterator[str]:
         """Yield a line for each event group that is new or whose text has changed since it was printed."""
-        groups = self._timeline.view.stories
+        groups = _printed_groups(self._timeline.view)
         for group in groups:
             previous = self._printed.get(group.id)
             if previous is group:
@@ -100,6 +101,13 @@ class GroupedEventPrinter:
                 yield format_group(group, is_coloured=self._is_coloured)
         current_ids = {group.id for group in groups}
         self._printed = {key: group for key, group in self._printed.items() if key in current_ids}
+
+
+def _printed_groups(timeline: TimelineSnapshot) -> list[EventGroup]:
+    """Return the groups, and the elections after a broker's return, which the line of its outage does not count."""
+    return [
+        group for group in with_milestones(timeline) if not isinstance(group, Milestone) or group.head is None
+    ]
 
 
 def format_group(group: EventGroup, *, is_coloured: bool) -> str:
@@ -121,5 +129,5 @@ def past_text_lines(past: Past) -> Iterator[str]:
     """Yield the coverage, and then each event group."""
     yield describe_coverage(past, lambda at: iso_utc(round(at * 1000)))
     is_coloured = supports_colour()
-    for group in sorted(past.groups, key=lambda group: group.started_at):
+    for group in sorted(_printed_groups(TimelineSnapshot(past.groups)), key=lambda group: group.started_at):
         yield format_group(group, is_coloured=is_coloured)

@@ -7,8 +7,10 @@ from collections.abc import Awaitable, Callable, Iterator
 
 import pytest
 
+from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.parsing.timestamps import iso_utc
-from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
+from ktui.adapters.past.model import Past, PastSource
+from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter, past_text_lines
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, without
 from tests.support.patience import PATIENCE_S
@@ -92,3 +94,25 @@ async def test_group_of_related_events_is_printed_when_it_starts_and_when_it_res
         "broker 2 down: 1 leader moved, 3 ISR shrinks, ongoing",
         "broker 2 down: 1 leader moved, 3 ISR shrinks, resolved after 21s",
     ]
+
+
+async def test_election_after_a_brokers_return_gets_a_line_of_its_own() -> None:
+    scripted = ScriptedCluster()
+    output = CapturedOutput()
+
+    def led_by(leader: int, epoch: int) -> TopicState:
+        return topic("a", *(partition(index, leader, replicas=(2, 1, 3), epoch=epoch) for index in range(2)))
+
+    scripted.load(led_by(2, 0))
+    printer = GroupedEventPrinter(scripted.reducer.timeline)
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(led_by(2, 0), 2)))
+    scripted.wait(20)
+    scripted.apply(scripted.brokers(1, 2, 3), scripted.topics(led_by(1, 1)))
+    await write_until(printer.write, output, 1)
+    scripted.wait(30)
+    scripted.apply(scripted.topics(led_by(2, 2)))
+    await write_until(printer.write, output, 2)
+    election = f"{iso_utc(round(scripted.now * 1000))}≈ leader election: 2 leaders moved to broker 2"
+    assert output.lines[1:] == [election]
+    past = Past(PastSource.RECORDING, START, scripted.now, scripted.event_groups)
+    assert list(past_text_lines(past))[1:] == output.lines
