@@ -14,6 +14,10 @@ class PreconditionError(RequestError):
         super().__init__(0, name, message)
 
 
+class SimilarNameError(RequestError):
+    """Raised for a resource that does not exist, with a message that already suggests a similar name."""
+
+
 class MutedError(RequestError):
     """Raised instead of sending a change that a throttling broker would not read for another `left_s` seconds."""
 

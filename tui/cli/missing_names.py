@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.name_selection import unmatched_message
+from ktui.adapters.common.request_errors import SimilarNameError
 from ktui.adapters.common.topic_patterns import is_pattern
 from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.suggestions import did_you_mean, similar_names
@@ -47,7 +48,12 @@ async def suggestion_for(error: RequestError) -> str:
     """
     context = click.get_current_context(silent=True)
     placeholder = _PLACEHOLDERS.get(error.code)
-    if context is None or placeholder is None or TARGET not in context.meta:
+    if (
+        context is None
+        or placeholder is None
+        or TARGET not in context.meta
+        or isinstance(error, SimilarNameError)
+    ):
         return ""
     if (context.command.name or "").startswith("delete"):
         return ""  # Once orders-v1 is deleted, repeating the command must not propose deleting orders-v2.

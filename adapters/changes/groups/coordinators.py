@@ -32,7 +32,7 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.common.formats import counted
-from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.request_errors import SimilarNameError, kafka_error
 from ktui.adapters.common.suggestions import STATUS
 from ktui.adapters.groups.directory import GroupDirectory
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
@@ -117,7 +117,8 @@ def _not_found_error(name: str, silent: Collection[int], similar: str | None = N
     caveat = f" (broker {', '.join(map(str, silent))} did not respond)" if silent else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
     text = f"Group {name} does not exist, or you are not authorized to describe it{caveat}."
-    text += f" Did you mean {similar}?" if similar else ""
+    if similar:
+        return SimilarNameError(code, error_code_name(code), f"{text} Did you mean {similar}?")
     return RequestError(code, error_code_name(code), text)
 
 

@@ -9,6 +9,7 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.groups import share_groups
 from ktui.adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
@@ -526,7 +527,7 @@ async def _describe_group(admin: AdminClient, change: ResetOffsets) -> CurrentGr
         if error.code != ErrorCode.GROUP_ID_NOT_FOUND:
             raise
         text = f"{error} To set offsets for a new group, specify its topics."
-        raise RequestError(error.code, error.name, text) from None
+        raise with_message(error, text) from None
 
 
 def _leading_warnings(change: ResetOffsets, state: CurrentGroup) -> Iterator[str]:

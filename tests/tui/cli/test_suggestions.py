@@ -11,6 +11,7 @@ import pytest
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.request_errors import SimilarNameError
 from ktui.tui.cli import missing_names, suggestions
 from ktui.tui.cli.context_keys import TARGET
 from tests.tui.cli.example_parser import parse
@@ -120,3 +121,11 @@ async def test_fetching_names_for_a_did_you_mean_hint_times_out_if_the_cluster_h
         context.meta[TARGET] = object()
         with pytest.raises(TimeoutError):
             await missing_names.suggestion_for(RequestError(NO_TOPIC, NO_TOPIC.name, "Cannot find ordres."))
+
+
+async def test_error_that_already_suggests_a_name_gets_no_second_suggestion() -> None:
+    code = ErrorCode.GROUP_ID_NOT_FOUND
+    with parse(["group", "reset", "biling", "--to-latest"]) as context:
+        context.meta[TARGET] = object()
+        error = SimilarNameError(code, code.name, "Group biling does not exist. Did you mean billing?")
+        assert await missing_names.suggestion_for(error) == ""

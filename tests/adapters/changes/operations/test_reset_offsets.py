@@ -23,6 +23,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.common.request_errors import SimilarNameError
 from ktui.adapters.parsing.fields import ZonedTimestamp
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record, TimestampType
@@ -136,6 +137,11 @@ async def test_shift_skips_and_names_the_partitions_without_an_offset(stage: Sta
 async def test_impossible_reset_is_refused_with_its_reason(stage: Stage, change, reason) -> None:
     with pytest.raises(AdapterError, match=reason):
         await stage.plan(change)
+
+
+async def test_mistyped_group_is_refused_with_a_similar_name_and_the_way_to_create_it(stage: Stage) -> None:
+    with pytest.raises(SimilarNameError, match=r"Did you mean billing\? To set offsets for a new group"):
+        await stage.plan(ResetOffsets("biling", ResetTarget.LATEST))
 
 
 @pytest.mark.parametrize(("shift", "clamped"), [(-4, ["0"]), (-3, []), (996, []), (997, ["1"])])
