@@ -13,7 +13,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topic_names import impossible_name_error
-from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError
+from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError, TopicRecreatedError
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.topic_patterns import is_pattern
 
@@ -98,8 +98,9 @@ def _brokers_disagree_error(name: str) -> RequestError:
 
 def topic_recreated_error(name: str, topic_id: bytes | None, other: TopicDescription) -> RequestError:
     """Return the error for a topic that was deleted and recreated since the plan was made."""
-    return kafka_error(
+    return TopicRecreatedError(
         ErrorCode.UNKNOWN_TOPIC_ID,
+        ErrorCode.UNKNOWN_TOPIC_ID.name,
         f"Topic {name} (ID {topic_id_text(topic_id)}) was deleted and recreated in the meantime. The new "
         f"topic (ID {format_topic_id(other)}) was not changed.",
     )

@@ -220,6 +220,10 @@ class RequestError(AdapterError):
         self.name = name
 
 
+class TopicRecreatedError(RequestError):
+    """Raised when a topic was deleted and recreated after the plan was made. The new topic was not changed."""
+
+
 class NothingToDoError(RequestError):
     """Raised when the cluster is already in the requested state, so nothing was sent."""
 

@@ -17,6 +17,7 @@ from ktui.adapters.common.errors import (
     NothingToDoError,
     NotSupportedError,
     RequestError,
+    TopicRecreatedError,
     UnknownOutcomeError,
     WrongClusterError,
 )
@@ -62,6 +63,8 @@ def exit_code_for(error: BaseException) -> int:
         case GuardError():
             return ExitCode.GUARDED
         case WrongClusterError():
+            return ExitCode.GUARDED
+        case TopicRecreatedError() | RequestError(name="CHANGED_MEANWHILE"):  # The plan is outdated.
             return ExitCode.GUARDED
         case RequestError(name="MISMATCHED_ENDPOINT_TYPE"):  # A controller's port was given as a broker's.
             return ExitCode.NO_CONNECTION

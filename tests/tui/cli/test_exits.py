@@ -4,10 +4,15 @@ import asyncio
 import signal
 import sys
 from collections.abc import Iterator
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters.changes.preconditions import unchanged
+from ktui.adapters.changes.topic_checks import topic_recreated_error
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import RequestError
 from ktui.tui.cli import exits
 
 
@@ -61,3 +66,10 @@ def test_second_signal_while_the_event_loop_closes_prints_no_traceback(
 def test_wrong_kind_of_port_is_a_connection_error_and_not_a_rejection() -> None:
     codes = (ErrorCode.MISMATCHED_ENDPOINT_TYPE, ErrorCode.INVALID_REQUEST)
     assert [exits.exit_code_for(error_for_code(code)) for code in codes] == [2, 1]
+
+
+def test_outdated_plan_exits_as_blocked_by_a_safeguard() -> None:
+    recreated = topic_recreated_error("orders", b"1" * 16, Mock(TopicDescription, id=b"2" * 16))
+    with pytest.raises(RequestError) as changed:
+        unchanged("config", "old", AsyncMock(), "orders was not changed").check("new")
+    assert [exits.exit_code_for(error) for error in (recreated, changed.value)] == [3, 3]
