@@ -53,8 +53,15 @@ def wrap_command(command: str, width: int, indent: str) -> list[str]:
 
 
 def _parts(message: str, key: Callable[[str], str]) -> Iterator[str]:
-    for prose, text, command in split_commands(message):
-        if command is None or command.console_command is None or not prose.endswith(("run ", "run: ")):
+    closing_quote = ""
+    for rest, text, command in split_commands(message):
+        prose = rest.removeprefix(closing_quote)
+        closing_quote = ""
+        if (
+            command is None
+            or command.console_command is None
+            or not prose.endswith(("run ", "run: ", "run `"))
+        ):
             yield prose + text
             continue
         # A key works only on its own screen.
@@ -63,3 +70,4 @@ def _parts(message: str, key: Callable[[str], str]) -> Iterator[str]:
         yield f"press {bound}" if bound else f"run :{command.console_command}"
         yield f" in :{command.screen}" if command.screen else ""
         yield "." if prose.endswith(": ") else ""
+        closing_quote = "`" if prose.endswith("`") else ""

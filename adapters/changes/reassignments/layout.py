@@ -42,7 +42,7 @@ async def read_layout(admin: AdminClient, snapshot: ClusterSnapshot, timeout_s: 
             "The plan assumes that no reassignment is running: listing them requires Describe on Cluster."
         )
     except NoResponseError as error:
-        text = f"Cannot plan the moves. {str(error).rstrip('.')}. Check the cluster with {STATUS}, and try again."
+        text = f"Cannot plan the moves. {str(error).rstrip('.')}. Check the cluster with `{STATUS}`, and try again."
         raise with_message(error, text) from error
     responses = await asyncio.gather(*(_read_log_dirs(admin, broker, timeout_s) for broker in up))
     reports: dict[int, LogDirs] = {}

@@ -116,6 +116,13 @@ def test_running_command_names_its_cluster_until_it_ends():
     assert (option_of(suggested, "bootstrap_server"), suggest("status")) == (str(ADDRESS), "ktui status")
 
 
+def test_commands_for_an_unfinished_run_are_set_apart_from_the_punctuation():
+    assert re.findall("`(.+?)`", how_to_continue()) == [
+        "ktui partition balance --resume",
+        "ktui partition balance --cancel",
+    ]
+
+
 def test_commands_are_wrapped_whole():
     with naming_cluster(("--profile", "eu. staging")):
         both = f"$ {CLEAR_THROTTLE_COMMAND} && {suggest('status')}"

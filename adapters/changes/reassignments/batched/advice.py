@@ -6,4 +6,4 @@ from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, 
 
 
 def how_to_continue() -> str:
-    return f"To continue, run {RESUME_COMMAND}. To give up and remove the throttle, run {CANCEL_COMMAND}."
+    return f"To continue, run `{RESUME_COMMAND}`. To give up and remove the throttle, run `{CANCEL_COMMAND}`."

@@ -66,10 +66,10 @@ class BlockedMoves:
             return (
                 f"{brokers_with_verb(down).capitalize()} down, and Kafka cannot complete "
                 f"{counted(count, 'move')} until the replicas there are in sync. Start {start}. If {gone} is "
-                f"gone permanently, run {CANCEL_COMMAND}, then drain that broker."
+                f"gone permanently, run `{CANCEL_COMMAND}`, then drain that broker."
             )
         return (
             f"Kafka cannot complete {counted(len(self._awaited), 'move')} until the existing replicas on "
             f"{name_brokers(sorted(awaited))} are in sync. If they do not catch up, check for an offline log "
-            f"directory, or run {CANCEL_COMMAND}."
+            f"directory, or run `{CANCEL_COMMAND}`."
         )

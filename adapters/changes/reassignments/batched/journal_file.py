@@ -72,7 +72,7 @@ async def unfinished_run_notes(state_folder: Path, cluster_id: str | None) -> tu
     # Probing the lock to see whether the run is active could make a simultaneous resume fail.
     return (
         f"A balance or batched reassignment is unfinished ({_remainder(journal)}). If ktui is no longer running "
-        f"it, run {RESUME_COMMAND}. To give up and restore the previous throttle rates, run {CANCEL_COMMAND}.",
+        f"it, run `{RESUME_COMMAND}`. To give up and restore the previous throttle rates, run `{CANCEL_COMMAND}`.",
     )
 
 

@@ -67,7 +67,7 @@ def cancelled_evidence(journal: MoveJournal, throttle_notes: tuple[str, ...]) ->
     evidence = stopped_evidence(journal, "someone else cancelled the moves in progress")
     advice = evidence.notes
     if not journal.in_flight and not journal.has_throttles:
-        advice = (f"To continue, run {RESUME_COMMAND}. To give up, run {CANCEL_COMMAND}.",)
+        advice = (f"To continue, run `{RESUME_COMMAND}`. To give up, run `{CANCEL_COMMAND}`.",)
     return replace(evidence, notes=(*order_notes(journal), *throttle_notes, *advice))
 
 

@@ -296,7 +296,7 @@ async def test_reassignments_waiting_for_a_dead_broker_do_not_count_toward_the_c
     report = (
         "Reassigning: 1 of 3 partitions done, 2.9 KiB of 2.9 KiB, time left unknown. Broker 2 is down, and Kafka "
         "cannot complete 2 moves until the replicas there are in sync. Start the broker. If it is gone "
-        "permanently, run ktui partition balance --cancel, then drain that broker."
+        "permanently, run `ktui partition balance --cancel`, then drain that broker."
     )
     assert seen == [(report, True)]
     assert (evidence.done, cluster.throttles) == ("Reassigned 3 partitions.", {})
