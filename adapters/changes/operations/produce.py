@@ -402,13 +402,17 @@ async def _check_key_format(
 
     Only a number is worth an extra sample, because ktui displays Long keys as numbers.
     """
-    if not change.typed_key or not change.typed_key.removeprefix(b"-").isdigit():
+    if not _is_number(change.typed_key):
         return ""
     with optional_reads_timeout(0):  # A hung broker must not delay the write by the whole --timeout.
         placement = placement or await sample_key_placement(
             context.admin, topic, is_compacted=None, within_s=BEST_EFFORT_TIMEOUT_S
         )
     return placement.text_key_warning()
+
+
+def _is_number(key: bytes | None) -> bool:
+    return key is not None and key.removeprefix(b"-").isdigit()
 
 
 class _RecordChecks:
@@ -427,6 +431,7 @@ class _RecordChecks:
         self._placement = change.placement
         self._checks_keys = change.detects_partitioner
         """False once no further key needs `_check_key`."""
+        self._checks_format = not change.key_warning
 
     async def write(self, records: NewRecords, writer: TopicWriter) -> None:
         """Pass the records to the writer. At the first that fails a check, pass those before it, and raise."""
@@ -474,6 +479,10 @@ class _RecordChecks:
                 self._context.admin, self._change, self._context.timeout_s
             )
             for warning in self._placement.warnings():
+                self._change.note(warning)
+        if self._checks_format and _is_number(record.key):
+            self._checks_format = False
+            if warning := self._placement.text_key_warning():
                 self._change.note(warning)
         self._preparer.partitioner = self._placement.partitioner
         self._checks_keys = self._placement.is_unexplained or bool(self._placement.moved)

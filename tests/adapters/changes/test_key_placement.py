@@ -188,3 +188,16 @@ async def test_produce_plan_warns_if_a_number_is_written_as_text_among_binary_ke
         logs.put(("users", 0), key, b"v")
     plan = await operator_of().plan(Produce("users", Given(NewRecord(b"v", b"7")), typed_key=b"7"))
     assert sum("binary" in warning for warning in plan.warnings) == warnings
+
+
+@pytest.mark.parametrize(
+    ("key", "typed_key", "warnings"),
+    [(b"1008", None, 1), (b"1008", b"1008", 1), ((1008).to_bytes(8), None, 0)],
+)
+async def test_number_in_the_input_gets_one_warning_among_binary_keys(
+    users, key, typed_key, warnings
+) -> None:
+    for stored in (number.to_bytes(8) for number in range(30)):
+        users.logs[java(stored) % 6].append([(stored, b"v")])
+    await users.write(NewRecord(b"v", key), NewRecord(b"w", key), has_keys=True, typed_key=typed_key)
+    assert sum("binary" in note for note in users.notes) == warnings
