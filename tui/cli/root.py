@@ -143,10 +143,14 @@ class LazyGroup(CommandGroup):
     ) -> tuple[str | None, click.Command | None, list[str]]:
         if args[0] in _ONE_SHOT:
             collect_rarely()
-        if not ctx.resilient_parsing and not self._names_command(ctx, args):
+        if not self._names_command(ctx, args):
             from ktui.tui.cli.guesses.commands import interpret
 
-            args = interpret(ctx, args)
+            try:
+                args = interpret(ctx, args)
+            except click.UsageError:
+                if not ctx.resilient_parsing:
+                    raise
         name, command, rest = super().resolve_command(ctx, args)
         if command is None or ctx.resilient_parsing:  # during shell completion
             return name, command, rest

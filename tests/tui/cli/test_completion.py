@@ -155,6 +155,10 @@ def offered(line: str) -> list[str]:
 @pytest.mark.parametrize(
     ("line", "values"),
     [
+        ("consume t --from e", ["earliest"]),
+        ("topic consume t --from e", ["earliest"]),
+        ("topics cr", ["create"]),
+        ("nonsense --from ea", []),
         ("acl create --operation a", ["Alter", "AlterConfigs", "All"]),
         ("produce t --partitioner MURMUR2-K", ["murmur2-kafkajs"]),
         ("user set u --mechanism scram-sha-5", ["SCRAM-SHA-512"]),

@@ -160,6 +160,8 @@ class _Guess:
         """Return the read that an action flag or a noun alone asks for. Otherwise the group explains the line."""
         if group.invoke_without_command or {"-h", "--help"}.intersection(self._options):
             return []
+        if self._context.resilient_parsing:  # The shell is about to complete the subcommand.
+            return []
         if flag := next((word for word in self._options if word in ACTION_FLAGS), None):
             self._options.remove(flag)
             return [*filter(None, [self._read(group, ACTION_FLAGS[flag], ())])]
