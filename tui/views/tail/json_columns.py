@@ -27,6 +27,8 @@ _MIN_SHARE: Final = 0.8
 """The fraction of the records that must have a field for it to get a column."""
 _MIN_CONSTANT_SAMPLES: Final = 5
 """The number of records needed to conclude that a field always has the same value."""
+_OPERATION: Final = ("op",)
+"""The field that says whether a Debezium event is an insert, an update or a delete. It follows the whole row."""
 
 
 class NumberLiteral(str):
@@ -133,7 +135,8 @@ def choose_columns(records: Sequence[tuple[str, Mapping[str, object] | None]], r
         if all(_equals_key(fields.get(path), key) for fields, key in zip(contents, keys, strict=True))
     )
     candidates = sorted(
-        (path for path in shared if path not in dropped), key=lambda path: _is_constant(path, contents)
+        (path for path in shared if path not in dropped),
+        key=lambda path: (_is_constant(path, contents), path != _OPERATION),
     )
     names = [path[-1] for path in shared]
     columns: list[JsonColumn] = []

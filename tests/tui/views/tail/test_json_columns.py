@@ -38,3 +38,12 @@ def test_last_json_column_is_dropped_if_wider_values_leave_no_room_for_it() -> N
     wide = columns.widened([parse_json_object('{"amount":123456789,"state":"delivered"}') or {}], 15)
     assert [column.title for column in wide.columns] == ["amount"]
     assert shown(wide, VALUE % (3, 3, "n")).split() == ["3.50"]
+
+
+def test_operation_of_a_single_debezium_event_gets_a_column() -> None:
+    event = parse_json_object(
+        '{"before":null,"after":{"id":7,"name":"Ada"},"source":{"version":"3.0.8","connector":"mysql",'
+        '"db":"shop","table":"customers"},"op":"c","ts_ms":1798000000000}'
+    )
+    titles = [column.title for column in choose_columns([("k", event)], 42).columns]
+    assert titles == ["before", "after.id", "name", "version", "db", "op"]
