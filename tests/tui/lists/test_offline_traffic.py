@@ -37,7 +37,7 @@ async def test_busy_topic_that_goes_offline_stays_on_the_overview_marked_offline
     async with console(kraft(TOPICS), size=(120, 40)) as ui:
         await ui.move(RATES)
         assert ui.line_with("Busiest topics")
-        assert any("audit" in line and "offline" in line and "2.0" in line for line in ui.lines)
+        assert any("audit" in line and "? offline" in line and "2.0" in line for line in ui.lines)
         await ui.press("colon")
         await ui.type("stopped")
         await ui.press("enter")

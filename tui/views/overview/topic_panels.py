@@ -8,7 +8,7 @@ from typing import Final
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rate_sparklines import span_label, sparkline
 from ktui.tui.cells.rates import shared_scale_max
-from ktui.tui.text.formats import rate
+from ktui.tui.text.formats import UNKNOWN, rate
 from ktui.tui.text.names import short_name
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.traffic_changes import MARK_WIDTH, SHORT_MARK_WIDTH, change_mark
@@ -87,7 +87,7 @@ def _panel(
         room = max(0, text_cells - mark_cells) if marks else text_cells
         label = fit(short_name(name, lists.names, room), room)
         if name in lists.offline:
-            return TextRun(label, Tone.BAD), *marks, TextRun(f"{0:>{_RATE_WIDTH}} offline", Tone.BAD)
+            return TextRun(label, Tone.BAD), *marks, TextRun(f"{UNKNOWN:>{_RATE_WIDTH}} offline", Tone.BAD)
         per_s = TextRun(f"{rate(rates.per_s(name)):>{_RATE_WIDTH}} ", Tone.TITLE)
         return TextRun(label), *marks, per_s, *sparkline(rates, name, cells, top)
 
