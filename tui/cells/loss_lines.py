@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.formats import counted
@@ -81,12 +82,13 @@ def loss_line(
         return (*start, TextRun(f"of {counted(damage.total, 'partition')}", Tone.MUTED))
     if loss not in damage.of:
         return start
+    affected = _with_last_replicas(damage) if loss is ImpactLevel.WRITES_AT_RISK else damage.of[loss]
     # When a broker is down, most topics are at min ISR, and one of their names says less than the consequence.
-    is_widespread = loss is ImpactLevel.WRITES_AT_RISK and len(damage.of[loss]) > _FEW_TOPICS
+    is_widespread = loss is ImpactLevel.WRITES_AT_RISK and len(affected) > _FEW_TOPICS
     keeps_meaning = width >= _MIN_WIDTH_FOR_MEANING or is_widespread
     available = width - cell_width(start) - (text_width(meaning) + 3 if keeps_meaning else 0)
     among = {each.topic.name for topics in damage.of.values() for each in topics[:_MAX_COMPARED_NAMES]}
-    names = tuple(_topic_runs(damage.of[loss], tuple(sorted(among)), available))
+    names = tuple(_topic_runs(affected, tuple(sorted(among)), available))
     gap = "" if names[-1].text.endswith(" ") else " "
     if cell_width((*start, *names)) + text_width(gap + meaning) > width:
         # The gap after the last name may not fit either.
@@ -99,6 +101,15 @@ def loss_line(
             Tone.NORMAL if is_broken else Tone.MUTED,
         ),
     )
+
+
+def _with_last_replicas(damage: PartitionImpact) -> list[AffectedTopic]:
+    """Return the topics behind the count at min ISR. Those that the next line names come last."""
+    by_name = {each.topic.name: each for each in damage.of[ImpactLevel.WRITES_AT_RISK]}
+    for each in damage.of.get(ImpactLevel.LAST_COPY, ()):
+        known = by_name.get(each.topic.name)
+        by_name[each.topic.name] = each if known is None else replace(known, count=known.count + each.count)
+    return list(by_name.values())
 
 
 def _topic_runs(topics: Sequence[AffectedTopic], among: tuple[str, ...], available: int) -> Iterator[TextRun]:

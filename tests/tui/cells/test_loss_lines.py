@@ -17,3 +17,9 @@ def test_narrow_line_states_the_risk_instead_of_naming_one_of_many_topics() -> N
     topics = TopicMap.of(topic(f"prod.commerce.orders.{number}", isr=(1, 3)) for number in range(40))
     line = loss_line(run_steps_sync(ImpactScanner().find(topics)), ImpactLevel.WRITES_AT_RISK, 76)
     assert "40 topics one more failure blocks" in "".join(run.text for run in line)
+
+
+def test_topics_at_min_isr_add_up_to_the_count_that_includes_last_replicas() -> None:
+    topics = TopicMap.of([topic("orders", 9, isr=(1, 3)), topic("clicks", 13, isr=(1,), min_isr=1)])
+    line = loss_line(run_steps_sync(ImpactScanner().find(topics)), ImpactLevel.WRITES_AT_RISK, 76)
+    assert "".join(run.text for run in line).split()[3:] == ["22", "orders", "×9", "clicks", "×13"]
