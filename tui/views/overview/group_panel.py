@@ -115,7 +115,7 @@ def group_panel(
 ) -> Panel:
     """Build the Consumer groups panel, with a row for each group that fits, worst first.
 
-    The `already_shown` groups are already on the screen, so only the title counts them.
+    The `already_shown` groups are named above, so they give up their rows if those are scarce.
     """
     groups = facts.groups
     title = TextRun("Consumer groups", Tone.TITLE)
@@ -125,7 +125,9 @@ def group_panel(
         )
     lagging = _urgent_groups(groups, facts.problems)
     omitted = already_shown.intersection(detail.name for detail in lagging)
-    omitted = omitted if len(omitted) < len(groups.listed) else frozenset()
+    has_room = bool(omitted) and rows >= max(len(lagging) + 1, folded_group_rows(facts, rows + 1))
+    if has_room or len(omitted) == len(groups.listed):
+        omitted = frozenset()
     ranked = [row for row in _ranked_rows(facts, rows + len(omitted)) if row.name not in omitted]
     total = len(groups.listed) - len(omitted)
     urgent = len(lagging) - len(omitted)
@@ -144,10 +146,17 @@ def group_panel(
         )
         counts = (
             TextRun(f"  {number(len(lagging))} {state}", Tone.WARN),
-            TextRun(f" of {count}", Tone.MUTED),
+            TextRun(f" of {count}{_missing_rows_note(len(omitted), urgent - rows)}", Tone.MUTED),
         )
     headings = TextRun(f"lag{fit('time', _TIME_LAG_WIDTH + 1, Align.RIGHT)}", Tone.MUTED)
     return Panel((title, *counts), (headings,) if has_columns else (), tuple(shown))
+
+
+def _missing_rows_note(above: int, hidden: int) -> str:
+    """Return the end of the title, which accounts for the lagging groups that have no row."""
+    if hidden > 0:
+        return f", {number(hidden)} not shown"
+    return f", {number(above)} shown above" if above else ""
 
 
 def folded_group_rows(facts: OverviewFacts, limit: int, *, omitted: frozenset[str] = frozenset()) -> int:

@@ -599,3 +599,26 @@ def test_cluster_chart_marks_only_changes_large_enough_to_see(before: int, is_ma
     curve = [(NOW - ago, 600.0 + before * (ago > 30)) for ago in range(60, -1, -1)]
     panel = chart_panel(facts(small(), rates=rates, curve=curve), 80, 12)
     assert ("stop" in "".join(lines(panel))) is is_marked
+
+
+@pytest.mark.parametrize(
+    ("above", "rows", "ending", "firsts"),
+    [
+        ("ab", 1, "of 8, 2 shown above", ["6"]),
+        ("a", 1, "of 8, 1 shown above", ["b"]),
+        ("a", 2, "of 8, 1 shown above", ["b", "and"]),
+        ("", 1, "of 8, 1 not shown", ["a"]),
+        ("ab", 4, "of 8", ["a", "b", "old-0", "and"]),
+    ],
+)
+def test_each_lagging_group_has_a_row_or_the_title_says_why_not(above, rows, ending, firsts) -> None:
+    slow = part(0, 0, 50, status=LagStatus.WARNING, behind_s=90)
+    stopped = part(0, 0, 4_000, status=LagStatus.STOPPED, behind_s=7_200)
+    details = {name: detail(name, slow) for name in "ab"}
+    details |= {f"old-{n}": detail(f"old-{n}", stopped, members=()) for n in range(6)}
+    groups = view(
+        *(listed(name, "Empty" if "old" in name else "Stable") for name in details), details=details
+    )
+    panel = group_panel(facts(small(), groups=groups), 70, rows, already_shown=frozenset(above))
+    assert plain(panel.title) == f"Consumer groups  2 falling behind {ending}"
+    assert [line.split()[0] for line in lines(panel)] == firsts
