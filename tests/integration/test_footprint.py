@@ -148,7 +148,7 @@ def test_team_blocks_no_handler_when_a_readable_zookeeper_fails(tmp_path: Path, 
 
 def test_team_blocks_no_handler_when_a_firewalled_zookeeper_fails(tmp_path: Path) -> None:
     with behind_firewall(tmp_path) as firewalled, Team(tmp_path) as team:
-        open_consoles(team, [firewalled.without_z], showing="ctrl+g")
+        open_consoles(team, [firewalled.without_z], showing=":read-configs")
         assert firewalled.topic_config_reads() == 0
         for console in team.consoles:
             console.press("ctrl+g")
@@ -168,7 +168,7 @@ def test_team_blocks_no_handler_when_a_firewalled_zookeeper_fails(tmp_path: Path
 def test_first_consoles_block_no_handler_while_a_firewalled_zookeeper_hangs(tmp_path: Path) -> None:
     with behind_firewall(tmp_path) as cluster, Team(tmp_path) as team:
         cluster.sandbox.inject_fault(FaultAction.HANG, "zookeeper-1")
-        open_consoles(team, [cluster.without_z], showing="ctrl+g")
+        open_consoles(team, [cluster.without_z], showing=":read-configs")
         assert_outage_is_harmless(cluster, team, [])
 
 

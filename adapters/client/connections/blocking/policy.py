@@ -153,12 +153,12 @@ class BlockingPolicy:
                 f"If ZooKeeper is up, use {OVERRIDE}"
             )
         if reach is Reach.READABLE:
-            return "press r to refresh"
+            return "use :refresh"
         if reach is Reach.DOWN:
             return "ZooKeeper is down or unreachable"
         if outage is not None:
             return "if ZooKeeper is up, use :retry-zookeeper"
-        return "if ZooKeeper is up, press ctrl+g to ask a broker"
+        return "if ZooKeeper is up, use :read-configs"
 
     def _explain_outage(self, outage: Outage) -> str:
         if outage.has_no_quorum:  # A retry would only find the same.

@@ -477,3 +477,11 @@ async def test_blocking_request_is_sent_only_where_the_policy_or_its_override_al
                 with sending_as(purpose), suppress(DeniedByPolicyError):
                     await describe(link_to(pool))
                 assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == (is_overridden or reach in allowed), reach
+
+
+@pytest.mark.parametrize(("reach", "command"), [("READABLE", ":refresh"), ("OUT_OF_REACH", ":read-configs")])
+def test_console_is_told_a_command_because_keys_can_be_rebound(reach: str, command: str) -> None:
+    policy = policy_module.BlockingPolicy()
+    policy.role = policy_module.Role.CONSOLE
+    policy.reach = lambda: policy_module.Reach[reach]
+    assert policy.explain().endswith(f"use {command}")
