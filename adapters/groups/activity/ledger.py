@@ -17,6 +17,8 @@ from ktui.adapters.groups.snapshot import GroupsSnapshot
 
 DELETED_AFTER_S: Final = 300.0
 """The time for which the history of a group outlives its place in the group list."""
+_LAGS_DELETED_AFTER_S: Final = 15.0
+"""The same for its lag timeline, which a new group of the same name must not inherit."""
 
 
 class ActivityLedger:
@@ -86,3 +88,5 @@ class ActivityLedger:
             if now - since >= DELETED_AFTER_S:
                 del self.records[name]
                 self.revision += 1
+            elif now - since >= _LAGS_DELETED_AFTER_S:
+                self.records[name].lags = ()

@@ -9,6 +9,7 @@ import pytest
 
 from ktui.adapters.alerts.causes import problem_sightings
 from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.activity.ledger import ActivityLedger
 from ktui.adapters.groups.activity.progress import Interruptions, Progress
 from ktui.adapters.groups.activity.stored import decode_ledger, encode_ledger
 from ktui.adapters.groups.history import commit_patterns
@@ -174,3 +175,12 @@ def test_broker_clock_that_is_behind_cannot_date_a_stall_before_the_group_existe
     run_steps_sync(group._book.commit_patterns_in_steps("g", log))
 
     assert [problems for _, problems in group.watch(60, first=20) if problems] == []
+
+
+@pytest.mark.parametrize(("absent_s", "is_kept"), [(10, True), (20, False)])
+def test_lag_timeline_survives_a_coordinator_move_but_not_a_deletion(absent_s: int, is_kept: bool) -> None:
+    ledger = ActivityLedger()
+    ledger.of("g").lags = ((1, 500),)
+    for now in (NOW, NOW + absent_s):
+        ledger.drop_deleted(view(), lambda name: False, now)
+    assert bool(ledger.of("g").lags) is is_kept
