@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import time
 from array import array
+from bisect import bisect_left
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from math import inf
@@ -93,6 +94,11 @@ class Samples(NamedTuple):
     def passed_s(self) -> float:
         """Return the seconds between the first and the last sample."""
         return (self.ats[-1] - self.ats[0]) / 1000
+
+    def since(self, at: float) -> Samples:
+        """Return the samples from a time in seconds on, and the one before them."""
+        first = max(0, bisect_left(self.ats, 1000 * at - 1) - 1)
+        return Samples._make(column[first:] for column in self) if first else self
 
     def without_lag(self) -> Samples:
         """Return a copy with zero lag in the samples that have the latest offsets.
@@ -325,7 +331,11 @@ class LagSeries:
         self.is_late = (time_lag_s or 0.0) >= NORMAL_TIME_LAG_S
         stall = self._progress.stall(time_lag_s) if committed > end or has_unread else None
         status = evaluate_status(
-            samples, is_held=is_held, behind_s=time_lag_s, waits=self.is_blocked_by_transaction
+            samples,
+            is_held=is_held,
+            behind_s=time_lag_s,
+            waits=self.is_blocked_by_transaction,
+            trend_start=self._progress.interruptions.trend_start,
         )
         status = adjust_status(status, stall, time_lag_s)
         if committed > end:
@@ -543,12 +553,12 @@ def count_lost_records(samples: Samples) -> int | None:
 
 
 def evaluate_status(
-    samples: Samples, *, is_held: bool, behind_s: float | None, waits: bool
+    samples: Samples, *, is_held: bool, behind_s: float | None, waits: bool, trend_start: float = -inf
 ) -> LagStatus | None:
     """Return a partition's lag status, or None if the samples cover too little time.
 
     `is_held` says whether it is assigned to a member, `behind_s` is the age of the first unread record, and
-    `waits` says whether an open transaction starts there.
+    `waits` says whether an open transaction starts there. `trend_start` is when the consumer last resumed.
     """
     if samples.is_beyond_end:
         return LagStatus.BEYOND_END
@@ -559,7 +569,7 @@ def evaluate_status(
     has_time = samples.passed_s >= MIN_WINDOW_S
     if not is_held and (has_time or behind_s is not None) and _has_stopped(samples):
         return LagStatus.STOPPED
-    return _status_from_progress(samples, behind_s) if has_time else None
+    return _status_from_progress(samples, behind_s, trend_start) if has_time else None
 
 
 def downgrade_busy_stalls(
@@ -593,7 +603,7 @@ def downgrade_busy_stalls(
     return tuple(adjusted)
 
 
-def _status_from_progress(samples: Samples, time_lag_s: float | None) -> LagStatus:
+def _status_from_progress(samples: Samples, time_lag_s: float | None, trend_start: float) -> LagStatus:
     """Return OK, REWIND, STALLED or WARNING, depending on how the offset and lag changed in the window."""
     committed = samples.committed
     lags = samples.lags
@@ -602,7 +612,9 @@ def _status_from_progress(samples: Samples, time_lag_s: float | None) -> LagStat
     if any(map(gt, committed, committed[1:])):
         return LagStatus.REWIND
     if any(map(gt, lags, lags[1:])):
-        is_falling_behind = (time_lag_s or 0.0) >= FAR_BEHIND_S and _grows_across_commits(samples)
+        is_falling_behind = (time_lag_s or 0.0) >= FAR_BEHIND_S and _grows_across_commits(
+            samples.since(trend_start)
+        )
         return LagStatus.WARNING if is_falling_behind else LagStatus.OK
     return LagStatus.STALLED if committed[0] == committed[-1] else LagStatus.WARNING
 

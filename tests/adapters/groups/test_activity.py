@@ -184,3 +184,17 @@ def test_lag_timeline_survives_a_coordinator_move_but_not_a_deletion(absent_s: i
     for now in (NOW, NOW + absent_s):
         ledger.drop_deleted(view(), lambda name: False, now)
     assert bool(ledger.of("g").lags) is is_kept
+
+
+@pytest.mark.parametrize(("per_s", "is_slow"), [(5, True), (15, False), (30, False)])
+def test_restarted_consumer_is_judged_by_its_speed_since_the_restart(monkeypatch, per_s, is_slow) -> None:
+    group = WatchedGroup(
+        monkeypatch,
+        lambda at: end_at(min(at, 100)) + per_s * max(0, int(at) - 460),
+        lambda at: () if 100 <= at < 460 else ("m",),
+    )
+    statuses = set()
+    for at in range(0, 520, 5):
+        group._poll(at, is_close=True)
+        statuses.add(status_cell(group.detail).text)
+    assert ("FALLING BEHIND" in statuses) is is_slow
