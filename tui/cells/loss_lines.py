@@ -30,6 +30,8 @@ _MIN_NAME_WIDTH: Final = 20
 _MAX_COMPARED_NAMES: Final = 50
 _FEW_TOPICS: Final = 10
 _MIN_WIDTH_FOR_MEANING: Final = 120
+_MIN_WIDTH_IF_REPEATED: Final = 100
+"""The width from which the consequence matters more than names that the next line has too."""
 
 
 def loss_lines(
@@ -85,7 +87,10 @@ def loss_line(
     affected = _with_last_replicas(damage) if loss is ImpactLevel.WRITES_AT_RISK else damage.of[loss]
     # When a broker is down, most topics are at min ISR, and one of their names says less than the consequence.
     is_widespread = loss is ImpactLevel.WRITES_AT_RISK and len(affected) > _FEW_TOPICS
-    keeps_meaning = width >= _MIN_WIDTH_FOR_MEANING or is_widespread
+    repeats_names = len(affected) > len(damage.of[loss])
+    keeps_meaning = is_widespread or width >= (
+        _MIN_WIDTH_IF_REPEATED if repeats_names else _MIN_WIDTH_FOR_MEANING
+    )
     available = width - cell_width(start) - (text_width(meaning) + 3 if keeps_meaning else 0)
     among = {each.topic.name for topics in damage.of.values() for each in topics[:_MAX_COMPARED_NAMES]}
     names = tuple(_topic_runs(affected, tuple(sorted(among)), available))
