@@ -11,29 +11,12 @@ import pytest
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.topics import TopicChunk, TopicMap
 from ktui.adapters.live.connect import LiveCluster
-from ktui.adapters.parsing.fields import Field
 from ktui.adapters.recordings.stored_names import NEVER_WRITTEN
-from ktui.adapters.records.filters.conditions import AnyMatches, HeaderMatches, KeyMatches, ValueMatches
-from ktui.tui.application.app import KtuiApp
-from ktui.tui.cli.help_pages import CommandGroup
 
 ROOT = Path(__file__).parents[1]
-OPTIONAL_MEMBERS = [
-    (KtuiApp, "repaint"),  # application/dispatch.py
-    (KtuiApp, "redraw_screen"),  # tty/base_app.py
-]
-FIELDS = [
-    (ChangeResult, "code"),  # changes/operation.py
-    (Field, "option"),  # cli/changes/change_command.py
-    (Field, "metavar"),
-    *(
-        (search, "pattern") for search in (AnyMatches, HeaderMatches, KeyMatches, ValueMatches)
-    ),  # filters/notation.py
-    *sorted(NEVER_WRITTEN, key=str),
-]
+FIELDS = sorted(NEVER_WRITTEN, key=str)
 CACHED_PROPERTIES = [
     (LiveCluster, "log_level_timers"),
     *((TopicChunk, name) for name in ("names", "partition_ends", "health", "shares")),
@@ -52,12 +35,6 @@ def test_a_pool_its_links_and_its_siblings_share_one_traffic_limit() -> None:
     assert all(owner.gate is pool.gate for owner in (pool, pool.sibling(), *links))
 
 
-@pytest.mark.parametrize(("owner", "name"), OPTIONAL_MEMBERS)
-def test_optional_member_exists(owner: type, name: str) -> None:
-    member = next(vars(base)[name] for base in owner.__mro__ if name in vars(base))
-    assert getattr(member, "fget", member).__name__ == name
-
-
 @pytest.mark.parametrize(("owner", "name"), FIELDS)
 def test_field_exists(owner: type, name: str) -> None:
     assert name in {field.name for field in fields(owner)}
@@ -66,10 +43,6 @@ def test_field_exists(owner: type, name: str) -> None:
 @pytest.mark.parametrize(("owner", "name"), CACHED_PROPERTIES)
 def test_cached_property_exists(owner: type, name: str) -> None:
     assert isinstance(vars(owner)[name], cached_property)
-
-
-def test_command_group_has_aliases() -> None:
-    assert vars(CommandGroup("topic"))["aliases"] == {}  # cli/guesses/commands.py
 
 
 def test_only_private_members_of_libraries_are_looked_up_by_string() -> None:

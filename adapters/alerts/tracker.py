@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple
 from uuid import uuid4
 
@@ -92,9 +92,6 @@ class _Cause:
     def is_pending(self) -> bool:
         """Return whether the cause has neither an alert of its own nor a summary alert."""
         return not self.entries and not self.is_over_limit
-
-
-_FIELD_NAMES: Final = {kind: [item.name for item in fields(kind)] for kind in (Alert, _Cause)}
 
 
 class AlertTracker:
@@ -395,12 +392,8 @@ class AlertTracker:
 
     def document(self) -> object:
         """Return the tracker's state as a JSON-serializable object."""
-        causes = {
-            name: {**_shallow_asdict(cause), "entries": list(map(_serialize_entry, cause.entries))}
-            for name, cause in self._causes.items()
-        }
         return {
-            "causes": causes,
+            "causes": {name: _serialize_cause(cause) for name, cause in self._causes.items()},
             "ended": list(map(_serialize_entry, self._ended)),
             "restored": sorted(self._restored),
         }
@@ -478,15 +471,32 @@ def _summary_observation(kind: str, covered: Sequence[Sighting]) -> Sighting:
     return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, ESCALATION_PENDING_S, annotations)
 
 
-def _shallow_asdict(instance: Alert | _Cause) -> dict[str, Any]:
-    """Return a dataclass's fields as a dictionary. The deep copy in `asdict` is too slow for thousands of causes."""
-    return {name: getattr(instance, name) for name in _FIELD_NAMES[type(instance)]}
+def _serialize_cause(cause: _Cause) -> object:
+    """Return a cause as a JSON-serializable dictionary."""
+    return {
+        "kind": cause.kind,
+        "subject": cause.subject,
+        "since": cause.since,
+        "held_from": cause.held_from,
+        "well_from": cause.well_from,
+        "is_planned": cause.is_planned,
+        "entries": list(map(_serialize_entry, cause.entries)),
+        "absent_from": cause.absent_from,
+        "is_over_limit": cause.is_over_limit,
+        "state": cause.state,
+    }
 
 
 def _serialize_entry(entry: AlertEntry) -> object:
     """Return an alert entry as a JSON-serializable dictionary."""
     return {
-        **_shallow_asdict(entry.alert),
+        "cluster": entry.alert.cluster,
+        "key": entry.alert.key,
+        "kind": entry.alert.kind,
+        "severity": entry.alert.severity,
+        "starts_at": entry.alert.starts_at,
+        "annotations": entry.alert.annotations,
+        "ends_at": entry.alert.ends_at,
         "knows_start": [*entry.knows_start],
         "knows_end": [*entry.knows_end],
         "repeat_until": entry.repeat_until,

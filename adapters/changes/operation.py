@@ -146,7 +146,7 @@ def _has_timed_out(response: object) -> bool:
         if isinstance(response, list | tuple)
         else (response,)
     )
-    return any(getattr(part, "code", 0) == ErrorCode.REQUEST_TIMED_OUT for part in parts)
+    return any(isinstance(part, ChangeResult) and part.code == ErrorCode.REQUEST_TIMED_OUT for part in parts)
 
 
 class Operation(ABC, Generic[C]):

@@ -145,7 +145,7 @@ def _apply_entry(sent: JournalState, entry: Mapping[str, Any]) -> None:
     ]
     sent.last = JournalBatch(
         record_ids,
-        entry["written"] and ProducedRecordLocation(**entry["written"]),
+        entry["written"] and _parse_location(entry["written"]),
         targets,
         _expand_runs(runs, len(record_ids)),
     )
@@ -235,11 +235,24 @@ class Journal:
         _append_entry(self._path, {"stored": is_stored})
 
 
+def _parse_location(stored: Mapping[str, Any]) -> ProducedRecordLocation:
+    return ProducedRecordLocation(
+        stored["topic"], stored["partition"], stored["offset"], stored["producer_id"]
+    )
+
+
 def _serialize_batch(batch: JournalBatch) -> dict[str, object]:
     """Convert a batch to its JSON journal entry."""
+    written = batch.written
     return {
         "letters": batch.letters,
-        "written": batch.written and batch.written._asdict(),
+        "written": written
+        and {
+            "topic": written.topic,
+            "partition": written.partition,
+            "offset": written.offset,
+            "producer_id": written.producer_id,
+        },
         "targets": [(topic, len(list(run))) for topic, run in groupby(batch.targets)],
         "receipts": [(receipt, len(list(run))) for receipt, run in groupby(batch.receipts)],
     }

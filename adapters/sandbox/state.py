@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from dataclasses import asdict, field, replace
+from dataclasses import field, replace
 from pathlib import Path
 from typing import Any, Final
 
@@ -154,8 +154,50 @@ def load_state(data_dir: Path) -> SandboxState | None:
 
 def save_state(data_dir: Path, state: SandboxState) -> None:
     """Write the state file atomically."""
-    text = json.dumps({"format": _FORMAT_VERSION, **asdict(state)}, indent=1)
+    text = json.dumps(_serialize_state(state), indent=1)
     write_atomically(data_dir / STATE_FILE, text.encode(), sync=False)
+
+
+def _serialize_state(state: SandboxState) -> dict[str, Any]:
+    return {
+        "format": _FORMAT_VERSION,
+        "mode": state.mode,
+        "cluster_id": state.cluster_id,
+        "security": state.security,
+        "nodes": [_serialize_node(node) for node in state.nodes],
+        "kafka_version": state.kafka_version,
+        "properties": state.properties,
+        "is_formatted": state.is_formatted,
+        "owner": _serialize_process(state.owner),
+        "broker_properties": state.broker_properties,
+        "controller_properties": state.controller_properties,
+        "release_version": state.release_version,
+        "has_static_quorum": state.has_static_quorum,
+    }
+
+
+def _serialize_node(node: Node) -> dict[str, Any]:
+    return {
+        "name": node.name,
+        "role": node.role,
+        "id": node.id,
+        "port": node.port,
+        "peer_ports": node.peer_ports,
+        "listener_ports": node.listener_ports,
+        "controller_port": node.controller_port,
+        "directory_id": node.directory_id,
+        "process": _serialize_process(node.process),
+        "is_wanted": node.is_wanted,
+        "is_migrated": node.is_migrated,
+        "kafka_version": node.kafka_version,
+        "metrics_agent": node.metrics_agent,
+        "metrics_port": node.metrics_port,
+        "staller": _serialize_process(node.staller),
+    }
+
+
+def _serialize_process(process: ProcessIdentity | None) -> dict[str, Any] | None:
+    return None if process is None else {"pid": process.pid, "started": process.started}
 
 
 def _parse_state(raw: dict[str, Any]) -> SandboxState:

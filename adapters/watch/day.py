@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict, replace
+from dataclasses import replace
 from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final
@@ -89,7 +89,7 @@ class HealthHistory:
 
     def document(self) -> object:
         """Return the history as a JSON-serializable value."""
-        return {"stretches": [asdict(period) for period in self.stretches]}
+        return {"stretches": [_serialize_period(period) for period in self.stretches]}
 
 
 def read_health_history(profile: str, state_directory: Path | None = None) -> HealthHistory:
@@ -100,6 +100,16 @@ def read_health_history(profile: str, state_directory: Path | None = None) -> He
 def parse_health_history(document: Any) -> HealthHistory:
     """Build a health history from its saved JSON form."""
     return HealthHistory(tuple(map(_parse_period, document["stretches"])))
+
+
+def _serialize_period(period: HealthPeriod) -> object:
+    return {
+        "since": period.since,
+        "until": period.until,
+        "state": period.state,
+        "key": period.key,
+        "summary": period.summary,
+    }
 
 
 def _parse_period(entry: Any) -> HealthPeriod:

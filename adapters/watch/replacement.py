@@ -40,7 +40,7 @@ class ReplacementDetector:
             message = None if before is None else _describe(self._identity)
             self._is_saved = False
         if not self._is_saved and self._identity is not None:
-            self._is_saved = self._store.write(FILE, self._identity._asdict())
+            self._is_saved = self._store.write(FILE, _serialize(self._identity))
         return message
 
     def sighting(self, now: float) -> Sighting | None:
@@ -62,6 +62,14 @@ def _describe(identity: _Identity) -> str:
         f"the cluster ID changed from {identity.previous_id} to {identity.cluster_id}, so the topics and consumer "
         "groups of the previous cluster are no longer at these addresses"
     )
+
+
+def _serialize(identity: _Identity) -> object:
+    return {
+        "cluster_id": identity.cluster_id,
+        "previous_id": identity.previous_id,
+        "changed_at": identity.changed_at,
+    }
 
 
 def _parse(document: Any) -> _Identity:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
 
+from textual import on
 from textual.app import App, ComposeResult
 from textual.message import Message
 from textual.strip import Strip
@@ -89,7 +90,8 @@ class TableApp(App[None]):
     def on_big_table_mark_toggled(self, event: BigTable.MarkToggled) -> None:
         self.heard.append(event)
 
-    def on_big_table_header_clicked(self, event: BigTable.HeaderClicked) -> None:
+    @on(BigTable.HeaderClicked)
+    def note_header_click(self, event: BigTable.HeaderClicked) -> None:
         self.heard.append(event)
 
 

@@ -456,7 +456,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         await self.dispatch.go(event.place)
         self.pages.view.set_filter(text)
 
-    async def on_address_changed(self, event: AddressChanged) -> None:
+    @on(AddressChanged)
+    async def _follow_address(self, event: AddressChanged) -> None:
         """Close any dialogs, and open the screen that the browser's Back or Forward leads to."""
         if (place := parse_location(event.path)) is None:
             return

@@ -68,6 +68,7 @@ class CommandHost(Protocol):
     def show_keys(self) -> None:
         """Update the key bar."""
 
+    def repaint(self) -> None: ...
     def show_help(self) -> None: ...
     def open_filter(self) -> None: ...
     def remark(self, sentence: str) -> None:
@@ -123,7 +124,7 @@ class CommandDispatcher:
             "command": lambda: self._open_command_bar(""),
             "help": host.show_help,
             "clusters": host.switch_cluster,
-            "repaint": lambda: getattr(host, "repaint", host.show_all)(),
+            "repaint": host.repaint,
             "suspend": host.action_suspend_process,
             "pause": self._toggle_pause,
             "utc": self._toggle_utc,

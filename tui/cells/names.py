@@ -6,7 +6,6 @@ from collections.abc import Sequence
 
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
-from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
 from ktui.widgets.tables.names import NameList, NameParts
 from ktui.widgets.text.cells import Cell, TextRun, as_line
 from ktui.widgets.text.fitting import text_width
@@ -15,15 +14,6 @@ from ktui.widgets.text.fitting import text_width
 def topic_names(topics: TopicMap) -> NameParts:
     """Return the names of the topics, without copying them."""
     return [chunk.names for chunk in topics.chunks]
-
-
-def listed_topic_names(index: PartitionIndex) -> NameParts:
-    """Return the names of the topics that an index has partitions of."""
-    if isinstance(index, AllPartitions):
-        return topic_names(index.topics)
-    if isinstance(index, SelectedPartitions):
-        return [part.names for part in index.parts]
-    return getattr(index, "names", ())  # A sorted index remembers those of its source.
 
 
 def names_or_count(cell: Cell, names: Sequence[str], noun: str, sign: TextRun | None = None) -> Cell:

@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable
 from typing import TYPE_CHECKING, ClassVar, Final
 
+from textual import on
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
@@ -257,7 +258,8 @@ class ChangeDialog(ConfirmName):
             message = "Deleting…" if self._action.startswith("Delete") else "Applying the change…"
         self.post_message(self.Progressed(message, is_running=progress.stage is ChangeStage.WAITING))
 
-    def on_change_dialog_progressed(self, event: Progressed) -> None:
+    @on(Progressed)
+    def _show_progress_update(self, event: Progressed) -> None:
         """Show a progress update in the status line, or switch to the screen that shows the progress."""
         event.stop()
         if self._show_progress is not None and event.is_running and self.is_open and not self._failure_lines:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from array import array
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import accumulate
@@ -26,6 +26,10 @@ class PartitionIndex(Protocol):
     def count(self) -> int:
         """Return the number of rows."""
 
+    @property
+    def names(self) -> Sequence[Sequence[str]]:
+        """Return the names of the topics that have partitions in the list, in parts."""
+
     def at(self, row: int) -> tuple[Topic, int]:
         """Return the topic and partition index at a row."""
 
@@ -44,6 +48,10 @@ class AllPartitions:
     def count(self) -> int:
         """Return the number of partitions."""
         return self.topics.partition_count
+
+    @property
+    def names(self) -> Sequence[Sequence[str]]:
+        return [chunk.names for chunk in self.topics.chunks]
 
     def at(self, row: int) -> tuple[Topic, int]:
         """Return the topic and partition index at a row."""
@@ -115,6 +123,10 @@ class SelectedPartitions:
     def count(self) -> int:
         """Return the number of selected partitions."""
         return self._ends[-1] if self.parts else 0
+
+    @property
+    def names(self) -> Sequence[Sequence[str]]:
+        return [part.names for part in self.parts]
 
     def at(self, row: int) -> tuple[Topic, int]:
         """Return the topic and partition index at a row."""

@@ -20,6 +20,8 @@ from ktui.tui.tty.tmux import copy_through_tmux
 from ktui.widgets.output.ordered_keys import InputEvent, OrderedKeysApp
 from ktui.widgets.output.pointer import AimedEvent
 
+Result = TypeVar("Result")
+
 if TYPE_CHECKING:
     from ktui.widgets.output.flow_control import FlowControlledApp
 else:
@@ -27,9 +29,14 @@ else:
     try:
         from ktui.widgets.output.flow_control import FlowControlledApp
     except ImportError:
-        FlowControlledApp = App
 
-Result = TypeVar("Result")
+        class FlowControlledApp(App[Result]):
+            """A substitute that leaves drawing to Textual."""
+
+            def redraw_screen(self) -> None:
+                self.refresh()
+
+
 _TEXTUAL_ERROR_CODE: Final = 1
 """Textual's exit code for an uncaught error. ktui uses other codes."""
 
@@ -68,7 +75,7 @@ class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
 
     def repaint(self) -> None:
         """Send the whole screen again, to erase what another program has written to the terminal."""
-        getattr(self, "redraw_screen", self.refresh)()
+        self.redraw_screen()
 
     def run(self, **options: Any) -> Result | None:
         """Run the application on an event loop that takes priority over long computations on other threads."""

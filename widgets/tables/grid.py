@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar
 
-from textual import events
+from textual import events, on
 from textual.binding import Binding, BindingType
 from textual.strip import Strip
 
@@ -91,6 +91,7 @@ class Grid(BigTable):
     def action_mark(self) -> None:
         """Do nothing, because cells cannot be marked."""
 
-    def on_big_table_header_clicked(self, event: BigTable.HeaderClicked) -> None:
+    @on(BigTable.HeaderClicked)
+    def _prevent_sorting(self, event: BigTable.HeaderClicked) -> None:
         """Keep the owner from sorting, because a click on a title only chooses the column."""
         event.stop()

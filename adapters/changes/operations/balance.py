@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import threading
 from collections.abc import Callable, Collection, Iterator, Mapping
-from dataclasses import asdict, field, replace
+from dataclasses import field, replace
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, DocumentedChange
@@ -28,6 +28,7 @@ from ktui.adapters.changes.reassignments.balance_operation import (
     moved_topics,
     pace_facts,
     pace_warnings,
+    settings_parameters,
 )
 from ktui.adapters.changes.reassignments.balance_request import (
     DEFAULT_SETTINGS,
@@ -125,7 +126,11 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
     def parameters(self, plan: ChangePlan, change: BalanceDisks) -> Mapping[str, object]:
         assert change.journal is not None
         goal = {"below": change.below, "to_brokers": change.to_brokers}
-        return {**goal, **asdict(change.settings), **audit_parameters(change.journal, change.moves)}
+        return {
+            **goal,
+            **settings_parameters(change.settings),
+            **audit_parameters(change.journal, change.moves),
+        }
 
     def preconditions(self, change: BalanceDisks) -> Preconditions:
         async def require_moves(admin: AdminClient) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
@@ -213,7 +213,10 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return {
             "aim": change.aim.value,
             "value": change.value if change.aim in TARGETS_WITH_VALUE else None,
-            "moves": [asdict(move) for move in change.moves],
+            "moves": [
+                {"topic": move.topic, "index": move.index, "before": move.before, "after": move.after}
+                for move in change.moves
+            ],
         }
 
     async def resolve_scope(self, admin: AdminClient, change: ResetOffsets) -> ResetOffsets:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import asdict, field, replace
+from dataclasses import field, replace
 
 from ktui.adapters.changes.change import Change, DocumentedChange, PermissionRequirement
 from ktui.adapters.changes.evidence import ChangeEvidence
@@ -21,6 +21,7 @@ from ktui.adapters.changes.reassignments.balance_operation import (
     pace_facts,
     pace_warnings,
     require_journal,
+    settings_parameters,
 )
 from ktui.adapters.changes.reassignments.balance_request import PACE_FIELDS, RequestedSettings, settings_args
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
@@ -105,7 +106,7 @@ class ResumeBalanceOperation(BalanceOperation[ResumeBalance]):
 
     def parameters(self, plan: ChangePlan, change: ResumeBalance) -> Mapping[str, object]:
         assert change.journal is not None
-        return {**asdict(change.settings), **audit_parameters(change.journal, change.moves)}
+        return settings_parameters(change.settings) | audit_parameters(change.journal, change.moves)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: ResumeBalance) -> ChangeEvidence:
         assert change.journal is not None

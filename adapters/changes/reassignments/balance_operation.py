@@ -144,6 +144,16 @@ def pace_warnings(settings: BatchSettings) -> Iterator[str]:
         yield f"The throttle is only {format_rate(settings.throttle)}. For 20 MB per second, use 20M."
 
 
+def settings_parameters(settings: BatchSettings) -> dict[str, object]:
+    """Return the settings of a balance for the audit log."""
+    return {
+        "throttle": settings.throttle,
+        "limit": settings.limit,
+        "moves_per_broker": settings.moves_per_broker,
+        "keeps_lower_rates": settings.keeps_lower_rates,
+    }
+
+
 def audit_parameters(journal: MoveJournal, moves: Sequence[Move]) -> dict[str, object]:
     """Summarize moves for the audit log, in bounded space. `run` links the entries of one balance."""
     topics = moved_topics(moves)

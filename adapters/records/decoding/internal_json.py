@@ -30,11 +30,21 @@ _STATUSES: Final = (
 """The transaction state names, indexed by their IDs in `TransactionState.java`."""
 _OFFSETS: Final = ("upstreamOffset", "downstreamOffset")
 _MIRROR_FORMATS: Final = {
-    MirrorLog.SYNCS: (decode_sync, ("topic", "partition"), _OFFSETS),
-    MirrorLog.CHECKPOINTS: (decode_checkpoint, ("group", "topic", "partition"), (*_OFFSETS, "metadata")),
-    MirrorLog.HEARTBEATS: (decode_heartbeat, ("sourceClusterAlias", "targetClusterAlias"), ("timestamp",)),
+    MirrorLog.SYNCS: ("OffsetSync", decode_sync, ("topic", "partition"), _OFFSETS),
+    MirrorLog.CHECKPOINTS: (
+        "Checkpoint",
+        decode_checkpoint,
+        ("group", "topic", "partition"),
+        (*_OFFSETS, "metadata"),
+    ),
+    MirrorLog.HEARTBEATS: (
+        "Heartbeat",
+        decode_heartbeat,
+        ("sourceClusterAlias", "targetClusterAlias"),
+        ("timestamp",),
+    ),
 }
-"""The decoder of each kind of topic, and the names of the fields in its keys and its values."""
+"""For each kind of topic, the name of its record type, its decoder, and the fields of its keys and its values."""
 
 
 def read_internal_record(record: Record, part: RecordPart) -> DecodedText | None:
@@ -76,12 +86,12 @@ def _binary_mirror_log(topic: str) -> MirrorLog | None:
 
 
 def _read_mirror_record(log: MirrorLog, key: bytes, value: bytes, part: RecordPart) -> DecodedText | None:
-    decode, key_names, value_names = _MIRROR_FORMATS[log]
+    schema, decode, key_names, value_names = _MIRROR_FORMATS[log]
     if (decoded := decode(key, value)) is None:
         return None
     fields = dict(zip((*key_names, *value_names), decoded, strict=True))
     names = key_names if part is RecordPart.KEY else value_names
-    return _as_json({name: fields[name] for name in names}, type(decoded).__name__)
+    return _as_json({name: fields[name] for name in names}, schema)
 
 
 def _as_json(fields: Fields, schema: str) -> DecodedText:

@@ -17,7 +17,7 @@ from ktui.adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
 from ktui.adapters.records.decoding.binary_keys import in_hex, is_undecoded
 from ktui.adapters.records.filters.json_escapes import search_with_escapes
 from ktui.adapters.records.filters.needles import encode_length, regex_needles
-from ktui.adapters.records.filters.notation import uses_byte_notation, whole_number_pattern
+from ktui.adapters.records.filters.notation import has_byte_notation, whole_number_pattern
 from ktui.adapters.records.filters.traces import extract_traces, is_same_trace_id
 from ktui.adapters.records.filters.typed_key import TypedKey, displayed_spellings
 from ktui.adapters.records.key_values import parse_key
@@ -442,6 +442,13 @@ def holds_for_key(condition: Condition, key: bytes, reading: DecodedText) -> boo
     texts = _notations(condition, key, reading) if is_undecoded(reading) else displayed_spellings(reading)
     texts += _stored_numbers(condition, reading.inner or reading)
     return any(condition.holds(PartialRecord(_encode_displayed(text))) for text in texts)
+
+
+def uses_byte_notation(condition: Condition) -> bool:
+    """Return whether a condition is written as ktui prints bytes."""
+    if isinstance(condition, (KeyMatches, ValueMatches, AnyMatches, HeaderMatches)):
+        return has_byte_notation(condition.needles, condition.pattern)
+    return has_byte_notation(condition.needles, None)
 
 
 def _notations(condition: Condition, key: bytes, reading: DecodedText) -> list[str]:

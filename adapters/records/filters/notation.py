@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from functools import lru_cache
-from typing import Final, Protocol
+from typing import Final
 
 _BYTE_NOTATION: Final = re.compile(rb"\A0x|\\x[0-9a-f]{2}")
 _BYTE_NOTATION_IN_REGEX: Final = re.compile(r"(?<!\w)0x|\\\\x")
 _HASH: Final = re.compile(rb"(?=.*[a-f])[0-9a-f]{8,}|\d{16,}")
-
-
-class _Search(Protocol):
-    @property
-    def needles(self) -> tuple[bytes, ...]: ...
 
 
 def is_hash(text: bytes) -> bool:
@@ -21,13 +17,13 @@ def is_hash(text: bytes) -> bool:
     return _HASH.fullmatch(text) is not None
 
 
-def uses_byte_notation(search: _Search) -> bool:
+def has_byte_notation(needles: Sequence[bytes], pattern: re.Pattern[str] | None) -> bool:
     r"""Return whether a search is written as ktui prints bytes: with `0x`, with `\x00`, or as a long hash."""
-    if any(map(is_hash, search.needles)):
+    if any(map(is_hash, needles)):
         return True
-    if (pattern := getattr(search, "pattern", None)) is not None:
+    if pattern is not None:
         return _BYTE_NOTATION_IN_REGEX.search(pattern.pattern) is not None
-    return any(map(_BYTE_NOTATION.search, search.needles))
+    return any(map(_BYTE_NOTATION.search, needles))
 
 
 @lru_cache(maxsize=256)

@@ -15,7 +15,7 @@ from ktui.adapters.records.decoding.formats import is_text
 from ktui.adapters.records.decoding.stray_bytes import is_binary_key
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.needles import find_last
-from ktui.adapters.records.filters.notation import uses_byte_notation, whole_number_pattern
+from ktui.adapters.records.filters.notation import whole_number_pattern
 from ktui.adapters.records.filters.typed_key import Closeness
 from ktui.adapters.records.key_values import as_number, text_needle
 from ktui.adapters.records.keys import KeyFormat
@@ -59,7 +59,7 @@ class KeyTest:
         self.suspect: c.PartialRecord | None = None
         """The first key that has the typed one inside a wrapper that ktui does not understand."""
         self._wrapped = WrappedKey(self.typed) if self.typed else None
-        self.uses_notation = self.typed is None and uses_byte_notation(condition)
+        self.uses_notation = self.typed is None and c.uses_byte_notation(condition)
         self.hex = HexDigits.of(condition, keys.form)
         self.notations = ByteNotations(condition, keys.form)
         self._spelled = [*self.notations.needles, *self.notations.as_base64]

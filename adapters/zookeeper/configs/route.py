@@ -129,7 +129,7 @@ class RouteRecord:
         if self.state.lacks_access and not self._is_given:
             self._own_failure = failure
             self._own_failure_at = time.monotonic()
-            self._failed_session.save(route=self._key, **failure._asdict())
+            self._failed_session.save(route=self._key, cause=failure.cause, reason=failure.reason)
 
     def recent_failed_session(self) -> DialFailure | None:
         """Return the failure of a session that is too recent to repeat. Authentication fails on every route."""

@@ -253,8 +253,11 @@ def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) ->
 
 def _display_name(field: AnyField) -> str:
     """Return the name that error messages use for a field: its flag, metavar or label."""
-    flag = getattr(field, "option", "")
-    return _PREFERRED_FLAGS.get((field.name, flag), flag) or getattr(field, "metavar", "") or field.label
+    from ktui.adapters.parsing.fields import OneOf
+
+    if isinstance(field, OneOf):
+        return field.label
+    return _PREFERRED_FLAGS.get((field.name, field.option), field.option) or field.metavar or field.label
 
 
 def _exactly_one_message(alternatives: tuple[Field, ...]) -> str:

@@ -84,7 +84,18 @@ def iso_timestamp(instant: float | None) -> str | None:
 
 def partition_counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
     """Return the counts of topics and partitions. A count that could not be determined is None, never 0."""
-    return partition_totals(snapshot)._asdict()
+    totals = partition_totals(snapshot)
+    return {
+        "topics": totals.topics,
+        "partitions": totals.partitions,
+        "offline": totals.offline,
+        "under_min_isr": totals.under_min_isr,
+        "at_min_isr": totals.at_min_isr,
+        "under_replicated": totals.under_replicated,
+        "not_preferred_leader": totals.not_preferred_leader,
+        "moving": totals.moving,
+        "stalled": totals.stalled,
+    }
 
 
 ClassifiedPartition = tuple[Topic, Partition, PartitionClass]

@@ -27,7 +27,6 @@ _COLUMNS: Final[Sequence[Column[CauseCount]]] = (
     Column("LAST", "last", lambda entry: _format_time(entry.last_ms) or "-"),
     Column("CAUSE", "exception", lambda entry: cause_text(entry.cause)),
 )
-_CAUSE_FIELDS: Final = ("id", "topic", "exception", "message", "root_exception", "root_message")
 _CSV_COLUMNS: Final = ("id", "count", "sent_back", "topic", "first", "last", "exception", "message")
 
 
@@ -59,7 +58,12 @@ def _cause_document(entry: CauseCount) -> dict[str, Any]:
     """Return the JSON representation of one cause and its counts."""
     partition, offset, _ = entry.newest[0].id
     return {
-        **{name: getattr(entry.cause, name) for name in _CAUSE_FIELDS},
+        "id": entry.cause.id,
+        "topic": entry.cause.topic,
+        "exception": entry.cause.exception,
+        "message": entry.cause.message,
+        "root_exception": entry.cause.root_exception,
+        "root_message": entry.cause.root_message,
         "outer_id": entry.cause.outer_id,
         "count": entry.count,
         "first": _format_time(entry.first_ms),

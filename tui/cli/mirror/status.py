@@ -21,6 +21,7 @@ from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.two_clusters import NamedCluster, open_named
+from ktui.tui.exports.differences import difference_document
 from ktui.tui.text import mirror as words
 from ktui.tui.text.sanitise import safe
 
@@ -74,7 +75,9 @@ def status_document(report: MirrorReport) -> dict[str, Any]:
             "running": flow.is_running,
             "heartbeat_age_s": _rounded(flow.heartbeat_age_s),
             "source_checked": flow.has_source,
-            "failed_tasks": [one._asdict() for one in flow.failures]
+            "failed_tasks": [
+                {"connector": one.connector, "task": one.task, "error": one.error} for one in flow.failures
+            ]
             or (None if flow.are_tasks_unreadable else []),
             "topics": list(map(_topic_document, flow.topics)),
             "groups": list(map(_group_document, flow.groups)),
@@ -95,7 +98,7 @@ def _topic_document(topic: MirroredTopic) -> dict[str, Any]:
         "copy_incomplete": topic.is_incomplete,
         "deleted": topic.is_deleted,
         "last_copy_age_s": _rounded(topic.last_copy_age_s),
-        "differences": [difference._asdict() for difference in topic.weaknesses],
+        "differences": list(map(difference_document, topic.weaknesses)),
     }
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
@@ -16,7 +15,7 @@ from ktui.adapters.changes.reassignments.balance_operation import copied_bytes, 
 from ktui.adapters.changes.reassignments.reassignment_file import format_reassignment_file
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.placement.model import BrokerUsage, Move
+from ktui.adapters.placement.model import BrokerUsage, Concentration, Move, TopicShare
 from ktui.tui.cli.changes.drawing import print_disk_chart, print_drawing
 from ktui.tui.cli.printing import print_lines, print_text
 from ktui.tui.text.moves import move_lines
@@ -54,7 +53,7 @@ def plan_document(change: BalanceDisks | ResumeBalance | CancelBalance) -> dict[
         "throttle": throttle,
         "estimated_s": None if seconds is None else round(seconds, 1),
         "notes": () if placement is None else placement.notes,
-        "most_concentrated_topic": asdict(placement.concentration)
+        "most_concentrated_topic": _concentration_document(placement.concentration)
         if placement and placement.concentration
         else None,
     }
@@ -116,3 +115,17 @@ def _is_replaceable(path: Path) -> bool:
     with path.open("rb") as file:
         start = file.read(_PLAN_START_BYTES)
     return not start or _PLAN_START.match(start) is not None
+
+
+def _concentration_document(concentration: Concentration) -> dict[str, object]:
+    return {"before": _share_document(concentration.before), "after": _share_document(concentration.after)}
+
+
+def _share_document(share: TopicShare) -> dict[str, object]:
+    return {
+        "topic": share.topic,
+        "broker": share.broker,
+        "replicas": share.replicas,
+        "total_replicas": share.total_replicas,
+        "fair_replicas": share.fair_replicas,
+    }

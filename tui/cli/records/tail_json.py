@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from ktui.adapters.common.offset_account import OffsetAccount
 from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.records.account import Gap
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
@@ -40,7 +41,7 @@ def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
         "older_than_start": account.older_than_start if isinstance(start, Since) else None,
         "confirmed": account.is_confirmed,
         "gaps": [_gap_document(gap) for gap in account.gaps],
-        "offsets": account.offsets._asdict() if stopped is StopReason.END else None,
+        "offsets": _offsets_document(account.offsets) if stopped is StopReason.END else None,
     }
     return document | _multi_topic_fields(view) if view.topics else document
 
@@ -81,4 +82,14 @@ def _topic_summary(view: TailSnapshot) -> Json:
         "seen": view.counts.seen,
         "matched": view.counts.matched,
         "read_through": view.is_read_through,
+    }
+
+
+def _offsets_document(offsets: OffsetAccount) -> dict[str, int]:
+    return {
+        "records": offsets.records,
+        "markers": offsets.markers,
+        "aborted": offsets.aborted,
+        "compacted": offsets.compacted,
+        "unreadable": offsets.unreadable,
     }

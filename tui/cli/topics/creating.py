@@ -107,7 +107,10 @@ async def _note_differences(cluster: OpenCluster, change: CreateTopic) -> None:
     report = current_report()
     report.differences = [
         *(report.differences or ()),
-        *({"topic": change.name, **one._asdict()} for one in differences),
+        *(
+            {"topic": change.name, "setting": one.setting, "requested": one.requested, "actual": one.actual}
+            for one in differences
+        ),
     ]
     for setting, requested, actual in differences:
         if actual is None:

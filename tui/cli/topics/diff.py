@@ -18,6 +18,7 @@ from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.two_clusters import NamedCluster, open_named
+from ktui.tui.exports.differences import difference_document
 from ktui.tui.text.sanitise import safe
 
 _EXISTENCE: Final = {
@@ -41,7 +42,7 @@ async def diff_topics(
         unchecked.add(f"'{pattern}'", "either cluster", "no topic that you may describe matches it")
     not_checked = unchecked.lines()
     if as_json:
-        print_json({"differences": [one._asdict() for one in differences], "not_checked": not_checked})
+        print_json({"differences": list(map(difference_document, differences)), "not_checked": not_checked})
     elif differences:
         titles = ("TOPIC", "DIFFERENCE", f"SOURCE ({safe(source.name)})", f"TARGET ({safe(target.name)})")
         print_lines(table_lines(titles, list(map(difference_cells, differences)), essential=titles))

@@ -24,6 +24,7 @@ from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.topics.diff import difference_cells
 from ktui.tui.cli.two_clusters import NamedCluster, open_named
+from ktui.tui.exports.differences import difference_document
 from ktui.tui.text.sanitise import safe
 
 _CONFIG_NAME: Final = re.compile(r"\w[\w.-]*")
@@ -50,7 +51,9 @@ async def diff_files(
     corrections = [correct(one, files.topics.get(one.topic), options) for one in differences]
     if as_json:
         documents = [
-            one._asdict() | _place(files.topics.get(one.topic)) | correction._asdict()
+            difference_document(one)
+            | _place(files.topics.get(one.topic))
+            | {"command": correction.command, "note": correction.note}
             for one, correction in zip(differences, corrections, strict=True)
         ]
         print_json({"differences": documents, "not_checked": not_checked})

@@ -168,4 +168,4 @@ def _key_document(listed: ListedKey) -> Json:
 
 
 def _sizes_document(sizes: Percentiles | None) -> Json | None:
-    return None if sizes is None else sizes._asdict()
+    return None if sizes is None else {"p50": sizes.p50, "p95": sizes.p95, "p99": sizes.p99, "max": sizes.max}

@@ -6,6 +6,7 @@ import asyncio
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
+from textual import on
 from textual.message import Message
 
 from ktui.adapters.changes.operations.balance import BalanceDisks
@@ -85,7 +86,8 @@ class BalanceDialog(BatchedRunDialog):
             self._percent = percent
             self.post_message(self.Planning(percent))
 
-    def on_balance_dialog_planning(self, event: Planning) -> None:
+    @on(Planning)
+    def _show_planning(self, event: Planning) -> None:
         """Show the progress of planning, unless the plan or an error has overtaken the message."""
         event.stop()
         if self._planning is not None and not self._planning.done() and event.percent < 100:

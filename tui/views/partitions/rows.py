@@ -12,7 +12,6 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.at_risk import muted
-from ktui.tui.cells.names import listed_topic_names
 from ktui.tui.cells.partition_cells import (
     BrokerStates,
     RecentChanges,
@@ -113,7 +112,7 @@ class PartitionRows(NamedRows, ReusableRows):
         return self.at(index)
 
     def column_names(self, key: str) -> NameParts:
-        return listed_topic_names(self.index) if key == "topic" else ()
+        return self.index.names if key == "topic" else ()
 
     def index_of(self, key: Hashable) -> int | None:
         """Return the row of a `(topic, partition)` key, or None if it is not listed."""

@@ -13,7 +13,6 @@ from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import ITEMS_PER_STEP, Steps
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.cells.names import listed_topic_names
 from ktui.tui.cells.rates import RATE
 from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
 from ktui.tui.lists.partition_health import out_of_sync_counts, severity_ranks
@@ -147,7 +146,7 @@ def sort_partitions(
         keys += [(name, number) for _, name, number in found[:ITEMS_PER_STEP]]
         del found[:ITEMS_PER_STEP]
         yield
-    return OrderedPartitions(KeyOrder(keys), topics, topics, listed_topic_names(index))
+    return OrderedPartitions(KeyOrder(keys), topics, topics, index.names)
 
 
 def _sort_entry_batches(

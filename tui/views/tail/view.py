@@ -274,7 +274,8 @@ class TailView(View):
 
     # Drawing
 
-    def on_tail_view_arrived(self, event: Arrived) -> None:
+    @on(Arrived)
+    def _schedule_redraw(self, event: Arrived) -> None:
         """Schedule a redraw for a new snapshot of the current tail, unless the view is hidden or paused."""
         event.stop()
         if event.run is self._run and self.is_shown and not self.state.is_paused:

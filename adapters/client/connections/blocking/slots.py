@@ -116,7 +116,7 @@ class Slot:
 
     def write(self, request: UnansweredRequest | None) -> None:
         """Record a request, or clear the slot. The caller holds the lock."""
-        is_saved = self._save(b"" if request is None else json.dumps(request._asdict()).encode())
+        is_saved = self._save(b"" if request is None else _serialize_record(request))
         self._in_memory = None if is_saved else request
 
     def _save(self, data: bytes) -> bool:
@@ -128,6 +128,16 @@ class Slot:
             return os.pwrite(self.lock.descriptor, data, 0) == len(data)
         except OSError:
             return False
+
+
+def _serialize_record(request: UnansweredRequest) -> bytes:
+    record = {
+        "sent_at": request.sent_at,
+        "overdue_at": request.overdue_at,
+        "controller": request.controller,
+        "brokers": request.brokers,
+    }
+    return json.dumps(record).encode()
 
 
 def _parse_record(data: bytes, modified_at: float) -> UnansweredRequest:
