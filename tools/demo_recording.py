@@ -288,7 +288,7 @@ def repack(path: Path) -> None:
     for index, (header, payload) in enumerate(recorded_frames):
         neutral = payload.replace(bytes(FOLDER), SHOWN_FOLDER.encode())
         if index == 0:
-            file.begin_chapter(header.at, neutral, begins_anew=True)
+            file.begin_chapter(header.at, neutral, follows_gap=True)
         elif header.kind is FrameKind.STEPS:
             file.add(header.at, neutral, is_routine=header.is_routine)
     file.close()

@@ -6,7 +6,7 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters.alerts.model import BLIND, Sighting
+from ktui.adapters.alerts.model import BLIND, Observation
 from ktui.adapters.cluster.disks import growth, reassignment_progress
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, PartitionHealth
 from ktui.adapters.cluster.mirror_topics import MirrorLog, MirrorTopic
@@ -154,7 +154,7 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
 """How long a watcher that has just started needs to detect each of these kinds again."""
 
 
-def problem_sightings(state: ClusterState, annotate: Annotate) -> Iterator[Sighting]:
+def problem_observations(state: ClusterState, annotate: Annotate) -> Iterator[Observation]:
     """Yield a sighting for each problem that can raise an alert.
 
     Problems that another problem explains are included: they fire no alert, but they have not recovered either.
@@ -177,7 +177,7 @@ def problem_sightings(state: ClusterState, annotate: Annotate) -> Iterator[Sight
             about = problem.about
             is_broker_down = problem.kind in _BROKER_KINDS
             sink_group = sink_groups.get(about.connector or "")
-            yield Sighting(
+            yield Observation(
                 cause=problem_key(_SAME_CAUSE.get(problem.kind, problem.kind), about),
                 key=problem.key,
                 kind=str(problem.kind),
@@ -231,10 +231,10 @@ def _critical_pending_period_s(problem: Problem, flapping: Container[int | None]
     return None
 
 
-def blind_sighting(reason: str) -> Sighting:
+def blind_observation(reason: str) -> Observation:
     """Return the critical sighting for a cluster that cannot be monitored when no listed problem explains why."""
     annotations = {"summary": "ktui watch cannot reach the cluster", "description": reason}
-    return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_PENDING_S, annotations)
+    return Observation(BLIND, BLIND, BLIND, Severity.RED, BLIND_PENDING_S, annotations)
 
 
 def unsupported_gaps(state: ClusterState) -> set[str]:
@@ -245,7 +245,7 @@ def unsupported_gaps(state: ClusterState) -> set[str]:
     return gaps.intersection(state.problems.not_known)
 
 
-def partly_blind_sightings(state: ClusterState) -> Iterator[Sighting]:
+def partly_blind_observations(state: ClusterState) -> Iterator[Observation]:
     """Yield a sighting for each part of the cluster that cannot be checked completely."""
     unknown = set(state.problems.not_known) - unsupported_gaps(state)
     for part, gaps in PARTS.items():
@@ -261,7 +261,7 @@ def partly_blind_sightings(state: ClusterState) -> Iterator[Sighting]:
                 else f"ktui watch has incomplete data for {part}",
                 "description": _missing_data_reason(part, state),
             }
-            yield Sighting(
+            yield Observation(
                 key,
                 key,
                 BLIND,

@@ -25,5 +25,5 @@ def is_still_lagging(kind: str, detail: GroupDetail | None, limits: ProblemLimit
         consumed = [part for part in consumed if is_still_committed(part)]
     lagging = [part for part in consumed if (part.behind_s or 0.0) >= allowed_s]
     if kind == ProblemKind.GROUP_STUCK:
-        return any(part.standing is not None and part.standing.for_s >= NORMAL_TIME_LAG_S for part in lagging)
+        return any(part.stall is not None and part.stall.for_s >= NORMAL_TIME_LAG_S for part in lagging)
     return bool(lagging)

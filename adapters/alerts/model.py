@@ -14,7 +14,7 @@ TEST: Final = "test"
 
 
 @frozen
-class Sighting:
+class Observation:
     """One observation of a current problem, with the data needed to raise an alert for it."""
 
     cause: str

@@ -43,16 +43,16 @@ def _max_backoff_s(error: AlertDeliveryError) -> float:
 class AlertSender:
     """A task that delivers a tracker's alerts to one receiver, with retries and backoff.
 
-    `keep` saves the tracker's receipts, and `say` writes a message to the watcher's log.
+    `keep` saves the tracker's receipts, and `log` writes a message to the watcher's log.
     """
 
     def __init__(
-        self, receiver: Receiver, book: AlertTracker, keep: Callable[[], None], say: Callable[[str], None]
+        self, receiver: Receiver, book: AlertTracker, keep: Callable[[], None], log: Callable[[str], None]
     ) -> None:
         self.receiver = receiver
         self._tracker = book
         self._save_receipts = keep
-        self._log = say
+        self._log = log
         self._woken = asyncio.Event()
         self._all_sent_at = -inf
         self._failure: str | None = None

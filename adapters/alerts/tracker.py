@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple
 from uuid import uuid4
 
-from ktui.adapters.alerts.model import Alert, Sighting
+from ktui.adapters.alerts.model import Alert, Observation
 from ktui.adapters.common.formats import plural
 from ktui.adapters.problems.model import ProblemKind, Severity
 
@@ -76,7 +76,7 @@ class _Cause:
     since: float
     held_from: float | None
     """The start of the pending period, or None while another problem explains this one."""
-    well_from: float | None = None
+    recovered_from: float | None = None
     """The time since which the cause has been confirmed gone, or None."""
     is_planned: bool = False
     entries: list[AlertEntry] = field(default_factory=list)
@@ -125,13 +125,15 @@ class AlertTracker:
     @property
     def active_alerts(self) -> list[Alert]:
         """Return the firing alerts whose problem has not been confirmed gone."""
-        causes = (cause for cause in self._causes.values() if cause.well_from is None)
+        causes = (cause for cause in self._causes.values() if cause.recovered_from is None)
         return [entry.alert for cause in causes for entry in cause.entries]
 
-    def update(self, sightings: Iterable[Sighting], is_seen_well: IsRecovered, now: float) -> list[Alert]:
+    def update(
+        self, observations: Iterable[Observation], is_recovered: IsRecovered, now: float
+    ) -> list[Alert]:
         """Update the tracker with the problems observed now, and return the alerts that fire or resolve as a result."""
         # If several problems share a cause, one that nothing explains represents it.
-        seen = {each.cause: each for each in sorted(sightings, key=lambda each: not each.is_explained)}
+        seen = {each.cause: each for each in sorted(observations, key=lambda each: not each.is_explained)}
         self._forget_absent(now)
         over_limit = self._causes_over_limit()
         for kind, names in over_limit.items():
@@ -145,8 +147,8 @@ class AlertTracker:
         )
         changed = [
             alert
-            for sighting in seen.values()
-            for alert in self._handle_observation(sighting, is_seen_well, now)
+            for observation in seen.values()
+            for alert in self._handle_observation(observation, is_recovered, now)
         ]
         for name, cause in list(self._causes.items()):
             if name in seen:
@@ -155,7 +157,7 @@ class AlertTracker:
                 cause.absent_from = now
                 self.is_changed = True
             is_summary = name == cause.kind + _SUMMARY
-            is_gone = cause.kind not in over_limit if is_summary else is_seen_well(cause.kind, cause.subject)
+            is_gone = cause.kind not in over_limit if is_summary else is_recovered(cause.kind, cause.subject)
             if is_gone:
                 changed += self._handle_recovery(name, cause, now)
             else:
@@ -173,7 +175,7 @@ class AlertTracker:
 
         for cause in self._causes.values():
             cause.held_from = shifted(cause.held_from)
-            cause.well_from = shifted(cause.well_from)
+            cause.recovered_from = shifted(cause.recovered_from)
             cause.absent_from = shifted(cause.absent_from)
             self.is_changed = True
         self._steady = {name: (severity, at + step_s) for name, (severity, at) in self._steady.items()}
@@ -221,12 +223,12 @@ class AlertTracker:
         """Return the causes that a summary alert covers and that are not known to be gone, by kind."""
         names: defaultdict[str, list[str]] = defaultdict(list)
         for name, cause in self._causes.items():
-            if cause.is_over_limit and cause.well_from is None:
+            if cause.is_over_limit and cause.recovered_from is None:
                 names[cause.kind].append(name)
         return dict(names)
 
     def _handle_observation(
-        self, observation: Sighting, is_recovered: IsRecovered, now: float
+        self, observation: Observation, is_recovered: IsRecovered, now: float
     ) -> list[Alert]:
         """Update a cause that is currently observed, and return the alerts that fire or resolve as a result."""
         cause = self._track_cause(observation, now)
@@ -249,7 +251,7 @@ class AlertTracker:
         )
         return [self._fire(cause, observation, now - steady_s)] if is_due or is_critical_due else []
 
-    def _is_critical_due(self, observation: Sighting, steady_s: float, now: float) -> bool | None:
+    def _is_critical_due(self, observation: Observation, steady_s: float, now: float) -> bool | None:
         """Return whether a cause has been critical for its `critical_hold_s`, or None if that does not apply.
 
         Like any pending period, this one pauses during a short break and resets after `RESOLVE_AFTER_S`.
@@ -262,7 +264,7 @@ class AlertTracker:
         self._critical[observation.cause] = total_s, now
         return total_s >= observation.critical_hold_s and steady_s >= SETTLE_S
 
-    def _fire_first(self, cause: _Cause, observation: Sighting, now: float) -> list[Alert]:
+    def _fire_first(self, cause: _Cause, observation: Observation, now: float) -> list[Alert]:
         """Fire and return a cause's first alert, or return nothing if its kind has reached the alert limit."""
         is_over_limit = (
             observation.is_capped and self._firing[cause.kind, observation.severity] >= MAX_ALERTS_PER_KIND
@@ -275,7 +277,7 @@ class AlertTracker:
         return [self._fire(cause, observation, min(cause.since, now))]
 
     def _downgrade(
-        self, cause: _Cause, observation: Sighting, is_recovered: IsRecovered, now: float
+        self, cause: _Cause, observation: Observation, is_recovered: IsRecovered, now: float
     ) -> list[Alert]:
         """Resolve a critical alert once its cause has been only a warning for a minute, so that it can fire again.
 
@@ -291,7 +293,7 @@ class AlertTracker:
         changed = self._resolve(cause, cause.entries[-1:], before, "downgraded to a warning")
         return changed if cause.entries else [*changed, self._fire(cause, observation, before)]
 
-    def _fire(self, cause: _Cause, observation: Sighting, starts_at: float) -> Alert:
+    def _fire(self, cause: _Cause, observation: Observation, starts_at: float) -> Alert:
         """Create an alert from a sighting, add it to the cause and return it."""
         alert = Alert(
             self._cluster,
@@ -331,7 +333,7 @@ class AlertTracker:
         self._restored.discard(name)
         self.is_changed = True
 
-    def _track_cause(self, observation: Sighting, now: float) -> _Cause:
+    def _track_cause(self, observation: Observation, now: float) -> _Cause:
         """Create or update the sighting's cause, and return it.
 
         Time in which the cause was absent or explained is not part of its pending period.
@@ -364,7 +366,7 @@ class AlertTracker:
             cause.since = min(since, cause.since)
             held_from = min(held_from, observation.held_from or now)
         cause.held_from = None if observation.is_explained else held_from
-        cause.well_from = cause.absent_from = None
+        cause.recovered_from = cause.absent_from = None
         cause.state = observation.state
         cause.is_planned |= observation.is_planned
         self.is_changed |= before != (cause.held_from, cause.absent_from, cause.is_planned)
@@ -373,13 +375,13 @@ class AlertTracker:
     def _handle_recovery(self, name: str, cause: _Cause, now: float) -> list[Alert]:
         """Record that a cause is gone. Once it has been gone long enough, drop it and return its resolved alerts."""
         self._restored.discard(name)
-        if cause.well_from is None or cause.well_from > now:
-            cause.well_from = now
+        if cause.recovered_from is None or cause.recovered_from > now:
+            cause.recovered_from = now
             self.is_changed = True
-        if self._track_severity(name, None, now) < SETTLE_S or now - cause.well_from < RESOLVE_AFTER_S:
+        if self._track_severity(name, None, now) < SETTLE_S or now - cause.recovered_from < RESOLVE_AFTER_S:
             return []
         self._drop(name)
-        return self._resolve(cause, cause.entries, cause.well_from)
+        return self._resolve(cause, cause.entries, cause.recovered_from)
 
     def _track_severity(self, name: str, severity: Severity | None, now: float) -> float:
         """Record a cause's current severity, and return for how many seconds it has been unchanged."""
@@ -412,15 +414,15 @@ class AlertTracker:
                 subject=stored["subject"] and str(stored["subject"]),
                 since=float(stored["since"]),
                 held_from=_optional_float(stored["held_from"]),
-                well_from=_optional_float(stored["well_from"]),
+                recovered_from=_optional_float(stored["well_from"]),
                 is_planned=bool(stored["is_planned"]),
                 entries=list(map(_parse_entry, stored["entries"])),
                 absent_from=_optional_float(stored.get("absent_from", stored["well_from"])),
                 is_over_limit=bool(stored.get("is_over_limit")),
                 state=stored.get("state"),
             )
-        sighted = (name for name, cause in tracker._causes.items() if cause.absent_from is None)
-        tracker._restored = {*sighted, *document.get("restored", ())}
+        observed = (name for name, cause in tracker._causes.items() if cause.absent_from is None)
+        tracker._restored = {*observed, *document.get("restored", ())}
         for position, entry in enumerate(tracker.entries):
             entry.id = entry.id or str(position)  # earlier releases stored no ids
         return tracker
@@ -439,7 +441,7 @@ def parse_receipt(row: Any) -> Receipt:
     return Receipt(str(entry_id), str(receiver_id), bool(is_resolved), float(repeat_until))
 
 
-def _is_another_state(cause: _Cause, observation: Sighting) -> bool:
+def _is_another_state(cause: _Cause, observation: Observation) -> bool:
     """Return whether a group has changed its state, or has left it and entered it again since the last sighting."""
     if cause.state not in (None, observation.state):
         return True
@@ -447,7 +449,7 @@ def _is_another_state(cause: _Cause, observation: Sighting) -> bool:
     return bool(observation.state) and cause.absent_from is not None and has_begun_again
 
 
-def _pending_period_s(cause: _Cause, observation: Sighting) -> float:
+def _pending_period_s(cause: _Cause, observation: Observation) -> float:
     """Return the pending period of a sighting, which is longer for a planned shutdown that is not critical."""
     return (
         PLANNED_PENDING_S
@@ -456,10 +458,12 @@ def _pending_period_s(cause: _Cause, observation: Sighting) -> float:
     )
 
 
-def _summary_observation(kind: str, covered: Sequence[Sighting]) -> Sighting:
+def _summary_observation(kind: str, covered: Sequence[Observation]) -> Observation:
     """Build the one sighting that represents all problems of a kind beyond the limit."""
     severity = (
-        Severity.RED if any(sighting.severity is Severity.RED for sighting in covered) else Severity.AMBER
+        Severity.RED
+        if any(observation.severity is Severity.RED for observation in covered)
+        else Severity.AMBER
     )
     annotations = {
         "summary": f"{len(covered):,} more {kind} {plural(len(covered), 'problem')}",
@@ -468,7 +472,7 @@ def _summary_observation(kind: str, covered: Sequence[Sighting]) -> Sighting:
         "problems.",
     }
     # The pending period lets a problem that has become critical fire its own alert first.
-    return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, ESCALATION_PENDING_S, annotations)
+    return Observation(kind + _SUMMARY, f"{kind}:*", kind, severity, ESCALATION_PENDING_S, annotations)
 
 
 def _serialize_cause(cause: _Cause) -> object:
@@ -478,7 +482,7 @@ def _serialize_cause(cause: _Cause) -> object:
         "subject": cause.subject,
         "since": cause.since,
         "held_from": cause.held_from,
-        "well_from": cause.well_from,
+        "well_from": cause.recovered_from,
         "is_planned": cause.is_planned,
         "entries": list(map(_serialize_entry, cause.entries)),
         "absent_from": cause.absent_from,

@@ -158,7 +158,7 @@ async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDesc
     topic = await describe_on_all_brokers(admin, change.name)
     if topic.doubt is not None:
         raise AdapterError(
-            f"{topic.doubt.sentence} Another broker may have newer records. Check `{STATUS}`, and try again. "
+            f"{topic.doubt.message} Another broker may have newer records. Check `{STATUS}`, and try again. "
             f"{_OVERRIDE}"
         )
     if change.topic_id is not None and topic.id != change.topic_id:

@@ -132,8 +132,8 @@ class ChangeBatch(Change):
             except AdapterError as error:
                 return _stopped(batch, done, (str(error),))
             if not outcome.is_done:
-                return _stopped(batch, done, (outcome.sentence, *outcome.notes))
-            messages.append(outcome.sentence)
+                return _stopped(batch, done, (outcome.message, *outcome.notes))
+            messages.append(outcome.message)
             notes += outcome.notes
         if len(messages) > _MAX_LISTED_OUTCOMES:
             messages = [f"All {len(messages)} changes were made."]
@@ -168,7 +168,7 @@ def _list_names(names: Sequence[str]) -> str:
 def _interruption_message(batch: BatchPlan, done: int) -> str:
     """Return which changes an interrupted batch has made, and which it has not attempted."""
     outcome = _stopped(batch, done, ())
-    return " ".join(("Interrupted.", outcome.sentence, *outcome.notes))
+    return " ".join(("Interrupted.", outcome.message, *outcome.notes))
 
 
 def _stopped(batch: BatchPlan, done: int, reasons: Sequence[str]) -> ChangeOutcome:

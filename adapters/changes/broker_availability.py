@@ -50,6 +50,6 @@ async def read_fenced(context: PlanContext) -> set[int] | None:
     if context.identity.mode is Mode.ZOOKEEPER:
         return set()
     cluster = await best_effort(context.admin.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster))
-    if cluster is UNKNOWN or not cluster.tells_fenced:
+    if cluster is UNKNOWN or not cluster.reports_fenced:
         return None
     return {broker.id for broker in cluster.brokers} - context.identity.brokers.keys()

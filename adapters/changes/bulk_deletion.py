@@ -46,7 +46,7 @@ def combine_deletions(
     notes = [
         message
         for evidence in sent
-        for message in (evidence.sentences[1:] if evidence.is_confirmed else evidence.sentences)
+        for message in (evidence.messages[1:] if evidence.is_confirmed else evidence.messages)
     ]
     notes += [
         str(error) if _names_its_resource(error) else f"{name} was not deleted: {error}"

@@ -131,19 +131,19 @@ class PermissionTemplate:
 class DocumentedChange:
     """The documentation of one use of an operation: the task (`delete a group`), its commands and its permissions."""
 
-    __slots__ = ("commands", "rights", "what")
+    __slots__ = ("commands", "permissions", "what")
 
     def __init__(self, what: str, commands: str, *permissions: PermissionTemplate) -> None:
         self.what = what
         self.commands = tuple(commands.split(", "))
-        self.rights = permissions
+        self.permissions = permissions
 
     @property
     def permissions_text(self) -> str:
         """Return all required permissions, such as `Create on Topic (or on Cluster) and Write on Topic`."""
         return " and ".join(
             f"{each.operation} on {each.kind.resource_type}{' (or on Cluster)' if each.or_on_cluster else ''}"
-            for each in self.rights
+            for each in self.permissions
         )
 
 

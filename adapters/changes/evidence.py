@@ -21,13 +21,13 @@ ACCEPTED_MESSAGE: Final = "The server accepted the change, but does not report i
 
 @frozen
 class Proof(Generic[T]):
-    """An expected value (`asked`) and a function that reads the actual value from the server.
+    """An expected value (`expected`) and a function that reads the actual value from the server.
 
     A change counts as applied only when the two are equal. A healthy cluster is no proof, because it may have
     been healthy without the change.
     """
 
-    asked: T
+    expected: T
     read: Callable[[], Awaitable[T]]
 
 
@@ -61,7 +61,7 @@ class ChangeEvidence:
         return self.lost is not None and not self.is_confirmed
 
     @property
-    def sentences(self) -> tuple[str, ...]:
+    def messages(self) -> tuple[str, ...]:
         """Return the outcome message, followed by the notes."""
         if self.is_unknown:
             return tuple(filter(None, (self.lost, self.unknown, *self.notes)))
@@ -84,9 +84,9 @@ def evaluate_evidence(evidence: ChangeEvidence) -> ChangeOutcome:
     Raises `UnknownOutcomeError` if there is neither a response nor a proof.
     """
     if evidence.is_unknown:
-        raise UnknownOutcomeError(" ".join(evidence.sentences))
+        raise UnknownOutcomeError(" ".join(evidence.messages))
     state = OutcomeState.DONE if evidence.is_confirmed else evidence.pending
-    message, *notes = evidence.sentences
+    message, *notes = evidence.messages
     return ChangeOutcome(
         state if evidence.is_complete else OutcomeState.INCOMPLETE,
         message,

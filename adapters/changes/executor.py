@@ -437,7 +437,7 @@ class ChangeExecutor:
 
     async def _apply(self, plan: ChangePlan, typed: str | None, stages: _StageTracker) -> ChangeOutcome:
         """Check the guards, save topic definitions, log the intent and send the change."""
-        stages.hear(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
+        stages.update(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
         if plan.is_reviewed and not plan.refusals and plan.confirmation.rejection_reason(typed) is None:
             with optional_reads_timeout(self._target.timeout_s):
                 plan = await OPERATIONS_BY_NAME[plan.operation].refreshed(self.admin, plan)
@@ -525,7 +525,7 @@ class ChangeExecutor:
         for refusal in self._guard_for(plan.cluster_id).harm_refusals(measured):
             raise refusal.as_error()
         for harm in unconfirmed_harms(measured, plan.harms):
-            raise outdated_plan_error(f"a harm has appeared. {harm.sentence.rstrip('.')}")
+            raise outdated_plan_error(f"a harm has appeared. {harm.message.rstrip('.')}")
 
     async def _recheck(self, plan: ChangePlan) -> None:
         operation = OPERATIONS_BY_NAME[plan.operation]
@@ -580,10 +580,10 @@ class ChangeExecutor:
         operation = OPERATIONS_BY_NAME[plan.operation]
         limit_s = self._target.timeout_s if self._target.is_timeout_typed else DEFAULT_LIMIT_S
         recheck = partial(self._recheck_topics, plan)
-        quota = QuotaWait(limit_s, recheck, stages.hear)
+        quota = QuotaWait(limit_s, recheck, stages.update)
         late = LateHarms(self._audit, intent, partial(_required_confirmation, plan.change))
         context = ApplyContext(
-            self.admin, self._wait_policy, self._target.timeout_s, stages.hear, quota, late, recheck
+            self.admin, self._wait_policy, self._target.timeout_s, stages.update, quota, late, recheck
         )
         result = "unknown"
         detail = "ktui exited before the outcome was known"
@@ -593,10 +593,10 @@ class ChangeExecutor:
             # An operation that sends nothing says so itself.
             if plan.changes_nothing and outcome.is_done and stages.stage is not ChangeStage.CHECKING:
                 outcome = replace(
-                    outcome, sentence=f"Nothing was changed: {operation.already_text(plan.change)}."
+                    outcome, message=f"Nothing was changed: {operation.already_text(plan.change)}."
                 )
             result = outcome.state.value
-            detail = outcome.sentence
+            detail = outcome.message
         except RequestError as error:
             result = "refused"
             detail = f"{error.name}: {error}"
@@ -654,13 +654,13 @@ class _StageTracker:
             return self._if_interrupted()
         return OPERATIONS_BY_NAME[plan.operation].interruption_message(plan.change, self.stage)
 
-    def hear(self, progress: ChangeProgress) -> None:
+    def update(self, progress: ChangeProgress) -> None:
         """Record the stage and forward the progress report."""
         if self.stage is not ChangeStage.LOST:
             self.stage = progress.stage
         self._if_interrupted = progress.if_interrupted or self._if_interrupted
         if self.work is not None:
-            self.work.progress = progress.sentence
+            self.work.progress = progress.message
         self._report(progress)
 
 
@@ -689,7 +689,7 @@ def _with_required_permissions(error: AuthorizationError, use: DocumentedChange)
     The first missing permission is often implied by the required ones, and the user should only have to request
     them once.
     """
-    if not use.rights:
+    if not use.permissions:
         return error
     return with_message(error, f"{str(error).rstrip('.')}. To {use.what}, you need {use.permissions_text}.")
 

@@ -58,7 +58,7 @@ class GuardRefusal:
     """A guard's objection to a planned change."""
 
     guard: GuardName
-    sentence: str
+    message: str
     code: int = 0
     """The Kafka error code that the cluster would return, if the objection is a missing permission."""
 
@@ -67,8 +67,8 @@ class GuardRefusal:
         `GuardError`.
         """
         if self.guard is GuardName.PERMISSION:
-            return AuthorizationError(self.code, "AUTHORIZATION_FAILED", self.sentence)
-        return GuardError(self.guard, self.sentence)
+            return AuthorizationError(self.code, "AUTHORIZATION_FAILED", self.message)
+        return GuardError(self.guard, self.message)
 
 
 @frozen
@@ -114,14 +114,14 @@ class ChangeGuard:
             lock or WriteLock.from_config(target),
         )
 
-    def refusals(self, asked: GuardedChange) -> tuple[GuardRefusal, ...]:
+    def refusals(self, change: GuardedChange) -> tuple[GuardRefusal, ...]:
         """Return the objections to a change that no typed confirmation can override."""
         results = (
             self._read_only_refusal(),
             self._lock_refusal(),
-            self._cluster_id_refusal(asked.cluster_id),
-            _internal_topic_refusal(asked),
-            self._protected_topic_refusal(asked.topics),
+            self._cluster_id_refusal(change.cluster_id),
+            _internal_topic_refusal(change),
+            self._protected_topic_refusal(change.topics),
         )
         return tuple(refusal for refusal in results if refusal is not None)
 

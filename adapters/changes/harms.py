@@ -65,7 +65,7 @@ class Harm:
     """A predicted loss of records, offsets, availability or access."""
 
     kind: HarmKind
-    sentence: str
+    message: str
     """The measured effect. It names its resource, because a batch lists the harms of several plans."""
     resource: str = ""
     """Tells harms of one kind apart. A confirmation covers a kind and a resource, whatever their counts become."""
@@ -137,4 +137,4 @@ def without_absent_harms(typed: str | None, confirmation: Confirmation) -> str |
 
 def harm_documents(harms: Iterable[Harm]) -> list[dict[str, str]]:
     """Return harms as they appear in JSON output and the audit log."""
-    return [{"kind": harm.kind.value, "message": harm.sentence} for harm in harms]
+    return [{"kind": harm.kind.value, "message": harm.message} for harm in harms]

@@ -153,7 +153,7 @@ class LogLevelTimers:
         else:
             if outcome.is_done:
                 return f"Restored {change.logger} on broker {change.broker} to {describe_level(change.undo.level)}."
-            timer.failure = outcome.sentence
+            timer.failure = outcome.message
         return None
 
     async def finish(self) -> None:

@@ -65,7 +65,7 @@ class PlanContext:
     """The metadata that is already known, which saves requests to the cluster."""
     principal: str | None = None
     """The authenticated principal, or None if it is unknown."""
-    state_folder: Path = field(default_factory=default_state_directory)
+    state_directory: Path = field(default_factory=default_state_directory)
     """The directory that holds the audit log and other saved state of changes."""
     can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
     audit: AuditLog | None = field(default=None, kw_only=True)
@@ -91,9 +91,9 @@ class ApplyContext:
             ChangeProgress(ChangeStage.SENT, f"Sent to {plan.receiver}.", if_interrupted=if_interrupted)
         )
 
-    def report_waiting(self, sentence: str) -> None:
+    def report_waiting(self, message: str) -> None:
         """Report that the change was accepted and has not finished yet."""
-        self.report(ChangeProgress(ChangeStage.WAITING, sentence))
+        self.report(ChangeProgress(ChangeStage.WAITING, message))
 
     async def await_result(self, sending: Awaitable[ChangeResult]) -> tuple[ChangeResult | None, str | None]:
         """Await a `ChangeResult`. Return `(result, None)`, or `(None, reason)` if it was lost or timed out."""
@@ -123,7 +123,7 @@ class ApplyContext:
 
         async def has_taken_effect() -> bool:
             actual = await best_effort(proof.read(), within_s=self.timeout_s)
-            return actual is not UNKNOWN and actual == proof.asked
+            return actual is not UNKNOWN and actual == proof.expected
 
         return await self.patience.poll_until(has_taken_effect, bool, backs_off=backs_off)
 
@@ -250,7 +250,7 @@ class Operation(ABC, Generic[C]):
         resources = self.resources(change)
         grants = (
             grant
-            for grant in self.documented_change(change).rights
+            for grant in self.documented_change(change).permissions
             if grant.operation is not AclOperation.DESCRIBE
         )
         return tuple(

@@ -29,7 +29,7 @@ _Granted = dict[_Resource, frozenset[AclOperation] | None]
 
 
 async def missing_permissions(
-    admin: AdminClient, needs: Sequence[PermissionRequirement], undone: str
+    admin: AdminClient, needs: Sequence[PermissionRequirement], not_done_text: str
 ) -> tuple[GuardRefusal, ...]:
     """Return a refusal for each requirement that the principal is known not to meet.
 
@@ -42,7 +42,7 @@ async def missing_permissions(
     return tuple(
         GuardRefusal(
             GuardName.PERMISSION,
-            f"Not authorized: {undone}. Requires {need.text}{rest}.",
+            f"Not authorized: {not_done_text}. Requires {need.text}{rest}.",
             _ERROR_CODES.get(need.any_of[0].kind, ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
         )
         for need in (unmet[:1] if rest else unmet)

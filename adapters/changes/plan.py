@@ -151,7 +151,7 @@ class ChangeOutcome:
     """The result of a change that the cluster accepted."""
 
     state: OutcomeState
-    sentence: str
+    message: str
     topic: TopicDescription | None = None
     """After a creation, the topic as last seen. After a deletion, a new topic with the same name, if there is one."""
     saved_to: tuple[Path, ...] = ()
@@ -188,7 +188,7 @@ class ChangeProgress:
     """A progress report for a change that is being applied."""
 
     stage: ChangeStage
-    sentence: str
+    message: str
     cancel_wait: Callable[[], object] | None = field(default=None, compare=False, repr=False)
     """Set while a throttled request waits to be resent. Any thread may call it, and the request is then refused."""
     if_interrupted: Callable[[], str] | None = field(default=None, compare=False, repr=False)

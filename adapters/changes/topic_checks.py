@@ -86,7 +86,7 @@ def same_topic(name: str, topic_id: bytes | None) -> Precondition[object]:
 
 def _topic_missing_error(name: str, doubt: Doubt | None = None) -> RequestError:
     text = f"Topic {name} does not exist, or you are not authorized to describe it."
-    text += f" {doubt.sentence}" if doubt else ""
+    text += f" {doubt.message}" if doubt else ""
     return TopicMissingError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 

@@ -48,15 +48,15 @@ class WaitPolicy:
         return True
 
     async def poll_until(
-        self, look: Callable[[], Awaitable[T]], is_over: Callable[[T], bool], *, backs_off: bool = False
+        self, read: Callable[[], Awaitable[T]], is_over: Callable[[T], bool], *, backs_off: bool = False
     ) -> T:
-        """Call `look` repeatedly until `is_over` accepts its result or the wait times out, and return the last
+        """Call `read` repeatedly until `is_over` accepts its result or the wait times out, and return the last
         result. With `backs_off`, the pauses grow.
         """
         deadline = self.deadline()
         policy = self
         while True:
-            status = await look()
+            status = await read()
             if is_over(status) or not await policy.pause(deadline):
                 return status
             if backs_off:
@@ -76,14 +76,14 @@ class CreationStatus:
     """Whether the principal may not describe the topic."""
 
     def evidence(
-        self, lost: str | None, is_as_asked: bool, *, made: str, done: str, unknown: str
+        self, lost: str | None, is_as_requested: bool, *, made: str, done: str, unknown: str
     ) -> ChangeEvidence:
         """Convert this status to the evidence for the change.
 
         `made` says that the partitions exist, without a period. `done` says that they also have leaders. The
-        controller responds only after creating them, so `is_as_asked` matters only if the response was lost.
+        controller responds only after creating them, so `is_as_requested` matters only if the response was lost.
         """
-        is_seen = lost is None or is_as_asked
+        is_seen = lost is None or is_as_requested
         is_whole = self.reason is None or self.is_hidden
         notes = (
             (f"Cannot check whether the partitions have leaders: {self.reason}.",) if self.is_hidden else ()

@@ -39,5 +39,5 @@ class Doubt:
         return f"the metadata may be stale ({self.reason})"
 
     @property
-    def sentence(self) -> str:
+    def message(self) -> str:
         return f"T{self.clause[1:]}."

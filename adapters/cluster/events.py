@@ -54,7 +54,7 @@ class Stamp:
 class HealthHint(Enum):
     """A hint about a topic's health that a source notes while parsing, so that the partitions need no second scan."""
 
-    WELL = "every partition has all replicas in sync and its preferred leader"
+    HEALTHY = "every partition has all replicas in sync and its preferred leader"
     SHORT = "a partition has a short ISR or no leader"
 
 
@@ -69,7 +69,7 @@ class TopicState:
     moving: tuple[int, ...] | None = None
     """The partitions being reassigned, or None if this source does not know, which keeps the previous value."""
     is_deleting: bool = False
-    standing: HealthHint | None = field(default=None, compare=False)
+    health_hint: HealthHint | None = field(default=None, compare=False)
     """The health hint, or None if neither hint applies or the source did not check."""
     adding: AddingReplicas = ()
     """The replicas that the `moving` partitions are adding."""
@@ -100,7 +100,7 @@ class TopicsReplaced:
     """The partitions that had an unclean leader election, if the source reports this explicitly."""
     steps: Sequence[TableDelta | None] = field(default=(), compare=False)
     """The difference between each topic's table and the one reported before, if known. It is not recorded."""
-    by_rights: Collection[str] = ()
+    permission_changes: Collection[str] = ()
     """The topics that only appeared or disappeared because the Describe permission was granted or revoked."""
 
 
@@ -213,7 +213,7 @@ class QuorumObserved:
 
 
 @frozen
-class ControllersAsked:
+class ControllersProbed:
     """An event with the result of querying each known controller directly, sent while the quorum is unhealthy."""
 
     stamp: Stamp
@@ -271,7 +271,7 @@ ClusterEvent = (
     | VersionsInferred
     | ControllerChanged
     | QuorumObserved
-    | ControllersAsked
+    | ControllersProbed
     | LogDirsObserved
     | SourceState
     | Gap

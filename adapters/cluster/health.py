@@ -56,7 +56,7 @@ class PartitionHealth:
     not_preferred_leader: int = 0
     moving: int = 0
     not_loaded: int = 0
-    troubled: int = 0
+    unhealthy: int = 0
     """The number of partitions in any class other than OK, each counted once."""
     without_replicas: int = 0
     """The number of partitions for which the server returns no replica list, so that their ISR is unknown."""
@@ -183,7 +183,7 @@ def _packed_partition_health(
             under_replicated=int(is_under_replicated),
             unjudged=int(is_under_replicated and min_isr is None and leader != NO_LEADER),
             without_replicas=int(not replicas),
-            troubled=int(partition_class is not PartitionClass.OK),
+            unhealthy=int(partition_class is not PartitionClass.OK),
             not_preferred_leader=int(leader != NO_LEADER and bool(replicas) and leader != replicas[0]),
         )
     )
@@ -324,7 +324,7 @@ def classify_by_numbers(
 def unhealthy_partitions(
     table: bytes, min_isr: int | None, is_strict: bool = False
 ) -> Iterator[tuple[int, PartitionClass]]:
-    """Yield the index and class of each loaded partition that is not OK. `Topic.troubles` supplies the settings."""
+    """Yield the index and class of each loaded partition that is not OK. `Topic.unhealthy_partitions` supplies the settings."""
     for index, key in enumerate(_health_keys(table)):
         partition_class = classify_by_numbers(*key, min_isr, is_strict)
         if partition_class is not PartitionClass.OK:

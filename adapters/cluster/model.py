@@ -153,11 +153,11 @@ class ControllerProbe:
     """The voter's directory ID, as the last leader knew it."""
     is_replaced: bool = False
     """Whether the last leader saw this node with another disk, so that it does not vote even if it responds."""
-    _is_hung: bool = False
+    is_hung: bool = False
     """Whether the controller accepts connections but does not respond."""
-    _is_silent: bool = False
+    is_silent: bool = False
     """Whether `answers` is None although a query was refused or timed out, because a firewall may be the cause."""
-    _is_confirmed_down: bool = False
+    is_confirmed_down: bool = False
     """Whether the controller refuses connections while another accepts them, which rules out a firewall."""
 
     @property

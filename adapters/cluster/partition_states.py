@@ -127,12 +127,12 @@ def offline_partitions(topic: Topic) -> list[int]:
 
 def has_problem(topic: Topic, stalls: Stalls | None) -> bool:
     """Return whether one of the topic's partitions is stalled or has a class other than OK."""
-    return bool(topic.health.troubled or (stalls and stalls.count_in(topic.name)))
+    return bool(topic.health.unhealthy or (stalls and stalls.count_in(topic.name)))
 
 
 def problem_partitions(topic: Topic, stalls: Stalls | None) -> list[int]:
     """Return the indexes of the topic's partitions that are stalled or have a class other than OK, in order."""
-    unhealthy = [index for index, _ in topic.unhealthy_partitions()] if topic.health.troubled else []
+    unhealthy = [index for index, _ in topic.unhealthy_partitions()] if topic.health.unhealthy else []
     return sorted({*unhealthy, *stalled_partitions(topic, stalls)}) if stalls else unhealthy
 
 

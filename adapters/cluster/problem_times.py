@@ -121,14 +121,14 @@ class PartitionProblemTracker:
     """The restored start times of topics that this tracker has not seen yet."""
     _topics: TopicMap = field(default_factory=TopicMap)
 
-    def follow(self, topics: TopicMap, now: float, *, is_first_look: bool) -> None:
+    def follow(self, topics: TopicMap, now: float, *, is_first_snapshot: bool) -> None:
         """Update the start times for the topics that have changed since the last call."""
         if topics.chunks is self._topics.chunks:
             return
         _ = topics.health  # Classifying all topics in bulk is faster than one by one below.
         by_topic = dict(self._by_topic)
         has_changed = False
-        since = None if is_first_look else now
+        since = None if is_first_snapshot else now
         for old, new in self.screen.iterate(changed_topics(self._topics, topics)):
             if new is None:
                 assert old is not None
@@ -165,9 +165,9 @@ class PartitionProblemTracker:
             for name, history in self._by_topic.items()
         }
 
-    def recall(self, troubles: Mapping[str, tuple[UnhealthyPartition, ...]]) -> None:
+    def recall(self, unhealthy_partitions: Mapping[str, tuple[UnhealthyPartition, ...]]) -> None:
         """Restore the start times that another tracker exported with `unhealthy_partitions`."""
         self._restored = {
             name: {index: (partition_class, since) for index, partition_class, since in known}
-            for name, known in troubles.items()
+            for name, known in unhealthy_partitions.items()
         }

@@ -32,6 +32,6 @@ class ReducerCheckpoint:
     brokers: Sequence[Broker] = ()
     """All brokers ever seen, each with the time when its state was first seen."""
     controller: Controller | None = None
-    troubles: Mapping[str, tuple[UnhealthyPartition, ...]] = field(default_factory=dict)
+    unhealthy_partitions: Mapping[str, tuple[UnhealthyPartition, ...]] = field(default_factory=dict)
     """The unhealthy partitions by topic."""
     unclean_elections: UncleanByTopic = field(default_factory=dict)

@@ -66,7 +66,7 @@ class ReducerObserver:
         """Observe that a source failed or recovered."""
 
     def settings(
-        self, stamp: Stamp, before: Mapping[str, TopicSettings], told: Mapping[str, TopicSettings]
+        self, stamp: Stamp, before: Mapping[str, TopicSettings], reported: Mapping[str, TopicSettings]
     ) -> None:
         """Observe topic configs."""
 

@@ -35,26 +35,26 @@ class ServedTopics:
         self._chunks: dict[TopicChunk, TopicChunk] = {}
         """The corrected chunk for each reported chunk."""
 
-    def follow(self, told: TopicMap, gone: Collection[int]) -> TopicMap:
-        """Return the reported topics (`told`) with the brokers in `gone` removed as leaders and from ISRs."""
+    def follow(self, reported: TopicMap, gone: Collection[int]) -> TopicMap:
+        """Return the reported topics (`reported`) with the brokers in `gone` removed as leaders and from ISRs."""
         down = frozenset(gone)
         if self._down != down:
             self._remaining_isrs = _RemainingIsrCache(down)
             self._down = down
             self._chunks = {}
-        elif told.chunks is self._reported.chunks:
+        elif reported.chunks is self._reported.chunks:
             return self._remove_down_brokers
-        self._reported = self._remove_down_brokers = told
+        self._reported = self._remove_down_brokers = reported
         if down:
             cached = self._chunks
-            chunks = self._screen.iterate(told.chunks)
+            chunks = self._screen.iterate(reported.chunks)
             self._chunks = {
                 chunk: cached.get(chunk) or _remove_down_brokers(chunk, self._remaining_isrs)
                 for chunk in chunks
             }
             if any(chunk is not served for chunk, served in self._chunks.items()):
                 self._remove_down_brokers = TopicMap.of_chunks(
-                    self._chunks.values(), self._adjust_shares(told.shares)
+                    self._chunks.values(), self._adjust_shares(reported.shares)
                 )
         return self._remove_down_brokers
 

@@ -55,7 +55,7 @@ class SourceTopics:
     screen: ScreenPriority = field(default_factory=ScreenPriority)
     topics: TopicMap = field(default_factory=TopicMap)
     is_complete: bool = False
-    tells_moving: bool = False
+    reports_moving: bool = False
     """Whether this source itself reports which partitions are being reassigned."""
 
     def take(
@@ -86,7 +86,7 @@ class SourceTopics:
             ):
                 pair: TopicDiff | None = _diff_with_rows(current, state.table, step.rows)
             else:
-                self.tells_moving = self.tells_moving or state.moving is not None
+                self.reports_moving = self.reports_moving or state.moving is not None
                 pair = _merge_topic_state(current, state, settings, moving, adding, may_lag=may_lag)
             if pair is not None:
                 pairs.append(pair)
@@ -138,7 +138,7 @@ class SourceTopics:
 
     def to_event(self, stamp: Stamp) -> TopicsReplaced:
         """Return one event that contains all of this source's topics."""
-        reports_moving = self.tells_moving
+        reports_moving = self.reports_moving
         states = (
             TopicState(
                 t.name,
@@ -164,7 +164,7 @@ class SourceTopics:
 
         This does nothing if the source reports reassignments itself.
         """
-        if self.tells_moving:
+        if self.reports_moving:
             return []
         return self._update_attributes(
             moving, lambda topic, indexes: _with_moving(topic, indexes, adding.get(topic.name, ()))
@@ -272,7 +272,7 @@ def _merge_topic_state(
         is_deleting=state.is_deleting,
         adding=added,
     )
-    is_healthy = state.standing is HealthHint.WELL and table is state.table
+    is_healthy = state.health_hint is HealthHint.HEALTHY and table is state.table
     return TopicDiff(current, topic.mark_healthy() if is_healthy else topic)
 
 

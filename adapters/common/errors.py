@@ -229,8 +229,8 @@ class NothingToDoError(RequestError):
 
     is_retriable = False
 
-    def __init__(self, sentence: str) -> None:
-        super().__init__(0, "NOTHING_TO_DO", sentence)
+    def __init__(self, message: str) -> None:
+        super().__init__(0, "NOTHING_TO_DO", message)
 
 
 class AuthorizationError(RequestError):
@@ -293,8 +293,8 @@ class GuardError(AdapterError):
 
     is_retriable = False
 
-    def __init__(self, guard: str, sentence: str) -> None:
-        super().__init__(sentence)
+    def __init__(self, guard: str, message: str) -> None:
+        super().__init__(message)
         self.guard = guard
 
 

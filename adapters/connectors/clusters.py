@@ -76,11 +76,11 @@ async def list_all_connectors(workers: Sequence[ConnectWorker]) -> ConnectorsRes
 
 
 async def find_connector_worker(
-    workers: Sequence[ConnectWorker], name: str, tells: Callable[[str], None] = lambda note: None
+    workers: Sequence[ConnectWorker], name: str, report: Callable[[str], None] = lambda note: None
 ) -> ConnectWorker:
     """Return the worker whose cluster has the named connector. Raises RequestError if none or several have it.
 
-    `tells` is called with a warning for each worker that could not be checked for a connector of the same name.
+    `report` is called with a warning for each worker that could not be checked for a connector of the same name.
     """
     if len(workers) == 1:
         return workers[0]
@@ -89,7 +89,7 @@ async def find_connector_worker(
     if len(owners) == 1 or (owners and await _are_same_cluster(owners)):
         for worker, result in results:
             if isinstance(result, AdapterError) and not _is_not_found(result):
-                tells(f"cannot check whether {worker.url} also has a connector named {name}: {result}")
+                report(f"cannot check whether {worker.url} also has a connector named {name}: {result}")
         return owners[0]
     if owners:
         urls = " and at ".join(worker.url for worker in owners)

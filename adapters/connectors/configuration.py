@@ -80,9 +80,9 @@ class SettingValidation:
 class InvalidConnectorConfigError(RequestError):
     """Raised when a connector rejects a config. `settings` holds the invalid settings."""
 
-    def __init__(self, undone: str, settings: Collection[SettingValidation]) -> None:
+    def __init__(self, not_done_text: str, settings: Collection[SettingValidation]) -> None:
         details = " ".join(f"{setting.name}: {setting.complaint}" for setting in settings)
-        super().__init__(INVALID_CONFIG_STATUS, "INVALID_CONFIG", f"{undone}: {details}")
+        super().__init__(INVALID_CONFIG_STATUS, "INVALID_CONFIG", f"{not_done_text}: {details}")
         self.settings = tuple(settings)
 
 

@@ -72,7 +72,7 @@ class Connector:
     """The time at which the connector's own state began, in seconds since the epoch, or None if unknown."""
     connect: str = ""
     """The URL of the worker that reported the connector, which identifies its Connect cluster."""
-    has_twin: bool = False
+    has_namesake: bool = False
     """Whether another Connect cluster has a connector with the same name."""
 
     gone: tuple[str, ...] = ()
@@ -81,7 +81,7 @@ class Connector:
     @property
     def key(self) -> str:
         """Return a unique label: the name, followed by the worker URL if another cluster uses the same name."""
-        return f"{self.name} at {self.connect}" if self.has_twin else self.name
+        return f"{self.name} at {self.connect}" if self.has_namesake else self.name
 
     @property
     def failed(self) -> tuple[ConnectorTask, ...]:
@@ -181,10 +181,10 @@ def _compare_by_name(connectors: Sequence[Connector], others: Sequence[Connector
 
 
 def mark_duplicate_names(connectors: tuple[Connector, ...]) -> tuple[Connector, ...]:
-    """Return the connectors with `has_twin` set on those that share a name."""
+    """Return the connectors with `has_namesake` set on those that share a name."""
     names = Counter(connector.name for connector in connectors)
     return tuple(
-        replace(connector, has_twin=True) if names[connector.name] > 1 else connector
+        replace(connector, has_namesake=True) if names[connector.name] > 1 else connector
         for connector in connectors
     )
 

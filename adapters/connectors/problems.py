@@ -62,7 +62,9 @@ def next_escalation_time(view: ConnectorsSnapshot, now: float) -> float:
 
 def _problem_subject(connector: Connector) -> ProblemSubject:
     """Return the `ProblemSubject` value that identifies the connector in a problem."""
-    return ProblemSubject(connector=connector.key, connect=connector.connect if connector.has_twin else None)
+    return ProblemSubject(
+        connector=connector.key, connect=connector.connect if connector.has_namesake else None
+    )
 
 
 def _problem_keys(connector: Connector) -> tuple[str, ...]:

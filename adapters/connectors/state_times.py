@@ -59,11 +59,11 @@ class StateTimes:
         }
         return with_state_times(connectors, self._times)
 
-    def learn(self, told: Mapping[InstanceId, float]) -> None:
+    def learn(self, reported: Mapping[InstanceId, float]) -> None:
         """Fill in the start times of states that began before the first poll."""
         self._times |= {
             instance: timestamp
-            for instance, timestamp in told.items()
+            for instance, timestamp in reported.items()
             if self._times.get(instance, timestamp) is None
         }
 

@@ -92,12 +92,12 @@ class ConnectorListParser:
         self._connect = connect
         self._entries: dict[str, _CacheEntry] = {}
 
-    def read(self, told: Iterable[Mapping[str, Any]]) -> tuple[Connector, ...]:
+    def read(self, reported: Iterable[Mapping[str, Any]]) -> tuple[Connector, ...]:
         """Parse a listing into connectors, reusing unchanged ones.
 
         Raises LookupError, TypeError or a similar error if the listing is malformed.
         """
-        self._entries = {item["status"]["name"]: self._parse_entry(item) for item in told}
+        self._entries = {item["status"]["name"]: self._parse_entry(item) for item in reported}
         return tuple(entry.connector for entry in self._entries.values())
 
     def _parse_entry(self, item: Mapping[str, Any]) -> _CacheEntry:

@@ -39,9 +39,9 @@ from ktui.adapters.dlq.topic_log import TopicAccess, TopicLog
 from ktui.adapters.records.record import Headers
 from ktui.frozen import frozen
 
-MAX_COUNTED_LETTERS: Final = 1_000_000
+MAX_COUNTED_DEAD_LETTERS: Final = 1_000_000
 MAX_CAUSES: Final = 2_000
-MAX_LISTED_LETTERS: Final = 500
+MAX_LISTED_DEAD_LETTERS: Final = 500
 """The number of most recent dead letters retained per cause for listing."""
 _SAMPLE_OFFSETS: Final = 4
 """The number of offsets sampled at the end of a partition. The last ones may be transaction markers."""
@@ -108,7 +108,7 @@ class _CauseAccumulator:
 
     writer: str | None
     record_ids: list[RecordId] = field(default_factory=list)
-    newest: deque[DeadLetterSummary] = field(default_factory=lambda: deque(maxlen=MAX_LISTED_LETTERS))
+    newest: deque[DeadLetterSummary] = field(default_factory=lambda: deque(maxlen=MAX_LISTED_DEAD_LETTERS))
     returned: int = 0
     first_ms: int | None = None
     last_ms: int | None = None
@@ -130,7 +130,7 @@ class _CauseAccumulator:
 
     def summarize(self, cause: FailureCause, sent: JournalState) -> CauseCount:
         """Return the totals as a `CauseCount`, including how many of the dead letters were sent back."""
-        sent_back = len(sent.letters.intersection(self.record_ids)) if sent.letters else 0
+        sent_back = len(sent.record_ids.intersection(self.record_ids)) if sent.record_ids else 0
         sent_to = {
             topic: count
             for topic, record_ids in sent.by_target.items()
@@ -172,7 +172,7 @@ class CauseCounter:
     async def step(
         self,
         brokers: TopicAccess,
-        state_folder: Path,
+        state_directory: Path,
         cluster_id: str | None,
         *,
         within_s: float = inf,
@@ -192,7 +192,9 @@ class CauseCounter:
         unread = await self._count_new_records(
             log, {partition: span.stop for partition, span in spans.items()}, within_s
         )
-        sent = await asyncio.to_thread(read_journal, journal_path(state_folder, cluster_id, log.name, log.id))
+        sent = await asyncio.to_thread(
+            read_journal, journal_path(state_directory, cluster_id, log.name, log.id)
+        )
         if sent.last is not None:
             # Until the target responds, the batch counts as not sent.
             with contextlib.suppress(AdapterError):
@@ -209,7 +211,7 @@ class CauseCounter:
             records=self._records,
             unread=unread,
             faults=faults,
-            sent=sent.letters,
+            sent=sent.record_ids,
             sent_to=sent.by_target,
         )
 
@@ -222,7 +224,7 @@ class CauseCounter:
         """Count unread records up to `ends` or the time limit, and return the number of offsets left for the
         next step.
         """
-        if self._records >= MAX_COUNTED_LETTERS:
+        if self._records >= MAX_COUNTED_DEAD_LETTERS:
             return 0
         deadline = inf
         reached_end = True
@@ -234,12 +236,12 @@ class CauseCounter:
             # The time limit starts at the first record, because the first fetches for many partitions may exceed
             # it.
             deadline = min(deadline, time.monotonic() + within_s)
-            if self._records >= MAX_COUNTED_LETTERS or time.monotonic() > deadline:
+            if self._records >= MAX_COUNTED_DEAD_LETTERS or time.monotonic() > deadline:
                 reached_end = False
                 break
         # A damaged batch is encountered only once, but its dead letters stay missing from the counts.
         self._damage = log.damage = self._damage | log.damage
-        if reached_end or self._records >= MAX_COUNTED_LETTERS:
+        if reached_end or self._records >= MAX_COUNTED_DEAD_LETTERS:
             return 0
         return sum(end - self._read[partition].stop for partition, end in ends.items())
 
@@ -258,8 +260,8 @@ class CauseCounter:
     def _limit_warnings(self) -> list[str]:
         """Return a message for each counting limit that was reached."""
         messages = []
-        if self._records >= MAX_COUNTED_LETTERS:
-            messages.append(f"Only the oldest {MAX_COUNTED_LETTERS:,} records were counted.")
+        if self._records >= MAX_COUNTED_DEAD_LETTERS:
+            messages.append(f"Only the oldest {MAX_COUNTED_DEAD_LETTERS:,} records were counted.")
         if self._overflow_count:
             messages.append(
                 f"The list is limited to {MAX_CAUSES:,} causes. Records with other causes: {self._overflow_count:,}."

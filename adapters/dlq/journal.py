@@ -51,7 +51,7 @@ class ProducedRecordLocation(NamedTuple):
 class JournalBatch:
     """A group of dead letters that are sent back together."""
 
-    letters: tuple[RecordId, ...]
+    record_ids: tuple[RecordId, ...]
     written: ProducedRecordLocation | None = None
     """The location of one record of the batch, or None if it was sent without a transaction."""
     targets: tuple[str, ...] = ()
@@ -65,14 +65,14 @@ class BatchOutcome(Enum):
     COMMITTED = "committed"
     ABORTED = "aborted"
     OPEN = "its transaction, or an older one in the same partition, is still open"
-    UNTOLD = "it was sent without a transaction, or its records cannot be read from the target topic"
+    UNKNOWN = "it was sent without a transaction, or its records cannot be read from the target topic"
 
 
 @dataclass
 class JournalState:
     """The contents of a topic's journal: the dead letters sent back, and any batch that is still pending."""
 
-    letters: set[RecordId] = field(default_factory=set)
+    record_ids: set[RecordId] = field(default_factory=set)
     last: JournalBatch | None = None
     """The batch whose outcome the journal does not record."""
     by_target: dict[str | None, set[RecordId]] = field(default_factory=dict)
@@ -92,9 +92,9 @@ class JournalState:
     def resolve_pending(self, *, is_stored: bool) -> None:
         """Clear the pending batch, first marking its dead letters as sent if `is_stored` is true."""
         if self.last is not None and is_stored:
-            self.letters.update(self.last.letters)
+            self.record_ids.update(self.last.record_ids)
             for record_id, target, receipt in zip_longest(
-                self.last.letters, self.last.targets, self.last.receipts
+                self.last.record_ids, self.last.targets, self.last.receipts
             ):
                 self.by_target.setdefault(target, set()).add(record_id)
                 self._receipts[target, record_id] = receipt or NO_RECEIPT
@@ -166,21 +166,21 @@ async def check_batch_outcome(brokers: TopicAccess, batch: JournalBatch) -> Batc
     try:
         topic = batch.written and await brokers.topic(batch.written.topic)
     except AuthorizationError:
-        return BatchOutcome.UNTOLD
+        return BatchOutcome.UNKNOWN
     if batch.written is None or topic is None or batch.written.partition >= len(topic.partitions):
-        return BatchOutcome.UNTOLD
+        return BatchOutcome.UNKNOWN
     _, partition, offset, producer_id = batch.written
     try:
         fetched = await TopicLog(brokers, topic).reader.fetch(partition, offset, 1)
     except (AuthorizationError, OffsetOutOfRangeError):
-        return BatchOutcome.UNTOLD
+        return BatchOutcome.UNKNOWN
     if fetched.header.last_stable <= offset:
         return BatchOutcome.OPEN
     for first in fetched.batches[:1]:
         # Compaction removes aborted records, but also committed ones.
         if (first.base_offset, first.producer_id) == (offset, producer_id) and first.records:
             return BatchOutcome.COMMITTED if first in fetched.visible else BatchOutcome.ABORTED
-    return BatchOutcome.UNTOLD
+    return BatchOutcome.UNKNOWN
 
 
 class Journal:
@@ -208,12 +208,12 @@ class Journal:
         """Rewrite the journal atomically, dropping any incomplete line and the dead letters before the offsets
         in `firsts`.
         """
-        self.sent.letters = {
-            record_id for record_id in self.sent.letters if record_id[1] >= firsts.get(record_id[0], 0)
+        self.sent.record_ids = {
+            record_id for record_id in self.sent.record_ids if record_id[1] >= firsts.get(record_id[0], 0)
         }
         entries: list[Mapping[str, object]] = []
         for target, record_ids in self.sent.by_target.items():
-            record_ids.intersection_update(self.sent.letters)
+            record_ids.intersection_update(self.sent.record_ids)
             targets = () if target is None else (target,) * len(record_ids)
             if record_ids:
                 receipts = {each_id: self.sent.receipt(target, each_id) for each_id in record_ids}
@@ -245,7 +245,7 @@ def _serialize_batch(batch: JournalBatch) -> dict[str, object]:
     """Convert a batch to its JSON journal entry."""
     written = batch.written
     return {
-        "letters": batch.letters,
+        "letters": batch.record_ids,
         "written": written
         and {
             "topic": written.topic,

@@ -38,23 +38,23 @@ class OriginalFetcher:
         self._retained: dict[str, dict[int, range]] = {}
         """The offsets that each partition has, for topics in which an original was missing."""
 
-    async def fetch(self, letter: DeadLetter) -> Record | str:
+    async def fetch(self, dead_letter: DeadLetter) -> Record | str:
         """Return the dead letter's original record, or a message that explains why it is unavailable.
 
         Raises AdapterError if the failure may be temporary.
         """
-        if letter.origin is None:
+        if dead_letter.origin is None:
             return ORIGINAL_NOT_IDENTIFIED
-        topic, partition, offset = letter.origin
+        topic, partition, offset = dead_letter.origin
         if partition is None or offset is None:
             return ORIGINAL_NOT_IDENTIFIED
         try:
             found = await self._fetch_at(topic, partition, offset)
         except AuthorizationError as error:
             found = self._logs[topic] = f"you are not authorized to read the original record ({error})"
-        if isinstance(found, Record) and _is_newer_than_dead_letter(found, letter.record):
+        if isinstance(found, Record) and _is_newer_than_dead_letter(found, dead_letter.record):
             # Identical bytes show that only the producer's clock is ahead.
-            return found if has_same_bytes(letter, found) else ORIGINAL_IS_NEWER
+            return found if has_same_bytes(dead_letter, found) else ORIGINAL_IS_NEWER
         return found
 
     async def _fetch_at(self, topic: str, partition: int, offset: int) -> Record | str:

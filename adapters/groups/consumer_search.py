@@ -46,9 +46,9 @@ class TopicConsumerSearch:
         self._checked[broker] = 0
         self._reasons[broker] = None
 
-    def add(self, broker: int, asked: int, found: Collection[str], reason: str | None) -> None:
-        """Record that `asked` more groups were checked, of which `found` consume the topic."""
-        self._checked[broker] += asked
+    def add(self, broker: int, checked: int, found: Collection[str], reason: str | None) -> None:
+        """Record that `checked` more groups were checked, of which `found` consume the topic."""
+        self._checked[broker] += checked
         self._found[broker] |= frozenset(found)
         self._reasons[broker] = self._reasons[broker] or reason
 

@@ -95,8 +95,8 @@ class GroupDirectory:
         await self._read_coverage()
         missing = self._worth_probing(missing)
 
-        async def list_again(broker: int, asks_all: bool) -> None:
-            if probed := missing if asks_all else self._led_by(broker, missing):
+        async def list_again(broker: int, probes_all: bool) -> None:
+            if probed := missing if probes_all else self._led_by(broker, missing):
                 await self._list(broker, partial(_list_between_probes, broker, probed))
 
         await gather_all(list_again(broker, False) for broker in self._responses.copy())
@@ -108,12 +108,12 @@ class GroupDirectory:
         """List the groups, and prove that no partition was left out, or wait for it to load."""
         deadline = asyncio.get_running_loop().time() + self._client.timeout_s
 
-        async def send(broker: int, asks_all: bool, link: Link) -> _Response:
+        async def send(broker: int, probes_all: bool, link: Link) -> _Response:
             if self._coverage is None and current_activity() is None:
                 await self._check_permission(broker, link)  # This shares a round trip with Metadata.
             await shielded(reading_coverage)
             names = self._partition_names()
-            names = names if asks_all else self._led_by(broker, names)
+            names = names if probes_all else self._led_by(broker, names)
             if not names or await self._check_permission(broker, link):
                 response = await _list_between_probes(broker, names, link)
             else:

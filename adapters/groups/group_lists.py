@@ -55,7 +55,7 @@ class GroupLists:
         """The missing groups whose coordinator is down or has handed them over."""
 
     def take(
-        self, broker: int, groups: Collection[GroupListing], expected: Collection[int], asked_at: float
+        self, broker: int, groups: Collection[GroupListing], expected: Collection[int], requested_at: float
     ) -> Steps[bool]:
         """Store one broker's list and return whether anything changed. `expected` holds the brokers that are up."""
         ordered = tuple((yield from sorted_in_steps(tuple(groups), _NAME)))
@@ -63,8 +63,8 @@ class GroupLists:
         if (yield from equal_in_steps(ordered, previous)):
             ordered = previous  # Reusing the object makes later comparisons fast.
         self._unresponsive.discard(broker)
-        self._requested_at[broker] = asked_at
-        return (yield from self._rebuild({**self._lists, broker: ordered}, expected, asked_at))
+        self._requested_at[broker] = requested_at
+        return (yield from self._rebuild({**self._lists, broker: ordered}, expected, requested_at))
 
     def fail(self, broker: int, expected: Collection[int]) -> bool:
         """Mark a broker as unresponsive, keep its groups, and return whether anything changed."""

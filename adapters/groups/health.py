@@ -73,7 +73,7 @@ def adjust_status(
 def appears_healthy(detail: GroupDetail) -> bool:
     """Return whether the group shows no sign of trouble, which includes having no data yet."""
     if detail.status is None:
-        return not any(part.standing is not None and part.lag for part in detail.parts or ())
+        return not any(part.stall is not None and part.lag for part in detail.parts or ())
     return detail.status is LagStatus.OK
 
 
@@ -83,7 +83,7 @@ def may_be_stuck(detail: GroupDetail) -> bool:
         return True
     if not is_recently_active(detail) or appears_healthy(detail):
         return is_recently_active(detail) and bool(detail.lost)
-    return any(part.standing is not None and part.status is not LagStatus.OK for part in detail.parts or ())
+    return any(part.stall is not None and part.status is not LagStatus.OK for part in detail.parts or ())
 
 
 def has_age(detail: GroupDetail) -> bool:
@@ -110,7 +110,7 @@ def needs_commit_interval(detail: GroupDetail) -> bool:
 
     Reading `__consumer_offsets` would reveal the interval.
     """
-    stalls = (part.standing for part in detail.parts or () if part.status in _POSSIBLY_STALLED)
+    stalls = (part.stall for part in detail.parts or () if part.status in _POSSIBLY_STALLED)
     return is_recently_active(detail) and any(
         stall is not None and stall.paused_s is None and stall.for_s >= _SLOW_MARGIN_S for stall in stalls
     )
@@ -123,19 +123,22 @@ def is_far_behind(detail: GroupDetail) -> bool:
 
 def is_recently_active(detail: GroupDetail) -> bool:
     """Return whether the group has members, or had some recently."""
-    return detail.manned_at is not None and (detail.read_at or 0.0) - detail.manned_at < MEMBER_RESTART_S
+    return (
+        detail.last_member_at is not None
+        and (detail.read_at or 0.0) - detail.last_member_at < MEMBER_RESTART_S
+    )
 
 
 def has_members(detail: GroupDetail) -> bool:
     """Return whether the group had members when it was last read."""
     if detail.seen is not None:
         return detail.seen.is_live
-    return detail.manned_at is not None and detail.manned_at == detail.read_at
+    return detail.last_member_at is not None and detail.last_member_at == detail.read_at
 
 
 def stopped_before_monitoring(detail: GroupDetail) -> bool:
     """Return whether the group stopped before monitoring began, so that only its commit log can show when."""
-    if detail.manned_at is not None or has_members(detail):
+    if detail.last_member_at is not None or has_members(detail):
         return False
     return bool(detail.lost) or (
         detail.status is LagStatus.STOPPED and (detail.behind_s or 0.0) >= INACTIVE_S
@@ -144,7 +147,7 @@ def stopped_before_monitoring(detail: GroupDetail) -> bool:
 
 def is_still_committed(part: GroupPartition) -> bool:
     """Return whether the offset moved recently. Consumers that assign partitions themselves commit without joining."""
-    stall = part.standing
+    stall = part.stall
     if stall is None:
         return True
     return stall.is_whole and stall.for_s < max(FAR_BEHIND_S, _PAUSE_FACTOR * (stall.paused_s or 0.0))
@@ -155,7 +158,7 @@ def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: fl
 
     `watched_s` is the length of a one-off observation, which is sufficient if the earlier commits are known.
     """
-    stall = part.standing
+    stall = part.stall
     now = detail.read_at
     if stall is None or now is None or not is_overdue(part):
         return False
@@ -169,7 +172,7 @@ def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: fl
 
 def is_overdue(part: GroupPartition) -> bool:
     """Return whether the partition has waited for longer than its commit interval explains."""
-    return part.standing is not None and _exceeds_stall_timeout(part.standing, part.status, part.behind_s)
+    return part.stall is not None and _exceeds_stall_timeout(part.stall, part.status, part.behind_s)
 
 
 def _exceeds_stall_timeout(stall: Stall, status: LagStatus | None, time_lag_s: float | None) -> bool:
@@ -213,4 +216,4 @@ def is_catching_up(detail: GroupDetail) -> bool:
 
 def unread_s(part: GroupPartition) -> float:
     """Return a lower bound on how long records have been waiting in the partition, in seconds."""
-    return max(part.behind_s or 0.0, 0.0 if part.standing is None else part.standing.for_s)
+    return max(part.behind_s or 0.0, 0.0 if part.stall is None else part.stall.for_s)

@@ -216,7 +216,7 @@ class LagSeries:
         before = self.share_start
         self.share_start = commit.offset
         position = commit.position(end)
-        if before is None or commit.offset < before or not commit.told_lag or end <= self.committed:
+        if before is None or commit.offset < before or not commit.reported_lag or end <= self.committed:
             return position
         written = max(0, end - self._numbers[_END - _WIDTH])
         has_moved = position - self.committed > (written + 1) // 2
@@ -339,14 +339,12 @@ class LagSeries:
         )
         status = adjust_status(status, stall, time_lag_s)
         if committed > end:
-            return GroupPartition(
-                *key, committed, end, owner, status=status, start=known_start, standing=stall
-            )
+            return GroupPartition(*key, committed, end, owner, status=status, start=known_start, stall=stall)
         deleted = 0 if 0 <= start <= committed else self._count_lost(samples)
         is_doubtful = not reaches_end and committed == end - 1 and (has_unread or bool(deleted))
         return GroupPartition(
             *key, committed, end, owner, trend(samples), status, samples.lags[-1], known_start, deleted,
-            time_lag_s, self._throughput(), standing=stall, is_behind_at_least=is_at_least,
+            time_lag_s, self._throughput(), stall=stall, is_behind_at_least=is_at_least,
             is_off_by_one=self.is_off_by_one or (None if is_doubtful else False),
         )  # fmt: skip
 

@@ -28,7 +28,7 @@ class Committed(NamedTuple):
 
     offset: int
     """The next offset to read. For a share group, the first offset that is not yet acknowledged."""
-    told_lag: int | None = None
+    reported_lag: int | None = None
     """The lag that the coordinator reports for a share group, whose records are acknowledged in any order."""
 
     def lag(self, end: int, first: int = 0) -> int:
@@ -36,14 +36,14 @@ class Committed(NamedTuple):
 
         Deleted records before the log start offset `first` are not counted.
         """
-        return max(0, end - max(self.offset, first)) if self.told_lag is None else self.told_lag
+        return max(0, end - max(self.offset, first)) if self.reported_lag is None else self.reported_lag
 
     def position(self, end: int) -> int:
         """Return how far the group has read.
 
         A share group's start offset trails its acknowledgements, and stays put while any one record is in progress.
         """
-        return self.offset if self.told_lag is None else max(self.offset, end - self.told_lag)
+        return self.offset if self.reported_lag is None else max(self.offset, end - self.reported_lag)
 
     def is_beyond(self, end: int) -> bool:
         """Return whether the offset is beyond `end`, as happens when a topic is recreated or loses records.
@@ -234,7 +234,7 @@ class GroupPartition:
     """The consume and produce rates, or None if not observed for long enough or the offset was rewound."""
     is_hidden: bool = False
     """Whether the committed offset is hidden because this principal may not describe the topic."""
-    standing: Stall | None = None
+    stall: Stall | None = None
     """The current stall, or None if the offset advances or there is nothing to read."""
     is_behind_at_least: bool = False
     """Whether `behind_s` is only how long the record was seen waiting, because it has no usable timestamp."""
@@ -325,7 +325,7 @@ class GroupDetail:
     """Whether the group has, or may have, offsets on topics that this principal may not describe."""
     steady_since: float | None = None
     """The time since which the membership has been unchanged, or None if the group is empty or rebalancing."""
-    manned_at: float | None = None
+    last_member_at: float | None = None
     """The time when the group was last seen with members."""
     behind_since: float | None = None
     """The time when the group fell behind according to its commit log, or None if unknown or it keeps up."""
@@ -424,7 +424,7 @@ class TopicConsumers:
 
     topic: str
     names: frozenset[str] = frozenset()
-    asked: int = 0
+    checked: int = 0
     """The number of groups checked so far."""
     of: int = 0
     """The total number of groups to check."""

@@ -172,7 +172,7 @@ def _awaits_commit_log(detail: GroupDetail, view: GroupsSnapshot) -> bool:
     return (
         detail.name in view.pending_logs
         and needs_commit_interval(detail)
-        and all(part.standing.for_s < _MAX_LOG_WAIT_S for part in detail.parts or () if part.standing)
+        and all(part.stall.for_s < _MAX_LOG_WAIT_S for part in detail.parts or () if part.stall)
     )
 
 
@@ -199,7 +199,7 @@ def assess_group(
     if has_stopped:
         # One sample cannot tell a dead job from one that works through a backlog without joining.
         is_certain = watched_s is not None or any(
-            part.standing and part.standing.for_s >= MIN_STALL_TIMEOUT_S for part in parts
+            part.stall and part.stall.for_s >= MIN_STALL_TIMEOUT_S for part in parts
         )
         if is_expected_back(detail) or (must_run and is_certain):
             found.append(_no_consumers_problem(detail, parts))
@@ -253,7 +253,7 @@ def _with_earliest_start(problem: Problem, known: float | None) -> Problem:
 def _stall_problems(detail: GroupDetail, stalled: Sequence[GroupPartition]) -> Iterator[Problem]:
     """Yield a stuck-group problem and an open-transaction problem for the stalled partitions, as applicable."""
     stuck = [part for part in stalled if part.status is not LagStatus.OPEN_TRANSACTION]
-    have_left = detail.manned_at is not None and not has_members(detail)
+    have_left = detail.last_member_at is not None and not has_members(detail)
     for kind, severity, parts in (
         (ProblemKind.GROUP_STUCK, _severity(stuck), stuck),
         (
@@ -294,7 +294,7 @@ def _off_by_one_problem(group: str) -> Problem:
 
 def _lost_record_problems(detail: GroupDetail, *, must_run: bool) -> Iterator[Problem]:
     """Yield a problem if a group that is in use has skipped deleted records, or will have to."""
-    has_committed = detail.manned_at is None and FAR_BEHIND_S <= (absent_s(detail) or 0.0) < RECENT_S
+    has_committed = detail.last_member_at is None and FAR_BEHIND_S <= (absent_s(detail) or 0.0) < RECENT_S
     is_in_use = (
         must_run
         or has_members(detail)
@@ -347,7 +347,7 @@ def _stopped_group_notes(detail: GroupDetail, parts: Sequence[GroupPartition]) -
         yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, time_lag_s=waited_s)
     elif waited_s >= INACTIVE_S or detail.stopped_at is not None:
         yield _build_problem(
-            ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, detail.manned_at or detail.stopped_at
+            ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, detail.last_member_at or detail.stopped_at
         )
 
 
@@ -361,7 +361,7 @@ def _overdue_commit_notes(detail: GroupDetail) -> Iterator[Problem]:
 
 
 def _stopped_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> float | None:
-    return detail.manned_at or detail.stopped_at or _stalled_since(detail, parts)
+    return detail.last_member_at or detail.stopped_at or _stalled_since(detail, parts)
 
 
 def _other_topic_notes(detail: GroupDetail) -> Iterator[Problem]:
@@ -401,8 +401,8 @@ def _stalled_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> floa
     This uses the last commit if it is known, and otherwise the age of the first unread record.
     """
     ages = [
-        part.standing.for_s
-        if part.standing is not None and (part.standing.is_whole or part.standing.paused_s is not None)
+        part.stall.for_s
+        if part.stall is not None and (part.stall.is_whole or part.stall.paused_s is not None)
         else part.behind_s
         for part in parts
     ]

@@ -82,10 +82,10 @@ class OffsetRangeCache:
         self,
         ends: Mapping[TopicPartition, tuple[int, float]],
         starts: Mapping[TopicPartition, int],
-        asked: Iterable[TopicPartition],
+        requested: Iterable[TopicPartition],
     ) -> Steps[None]:
-        """Store new start and end offsets. A partition in `asked` but not in `ends` loses its end offset."""
-        for keys in step_chunks(asked):
+        """Store new start and end offsets. A partition in `requested` but not in `ends` loses its end offset."""
+        for keys in step_chunks(requested):
             for key in filterfalse(ends.__contains__, keys):
                 self.ends.pop(key, None)
             yield

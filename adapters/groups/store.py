@@ -148,20 +148,20 @@ class GroupStore:
         broker: int,
         groups: tuple[GroupListing, ...],
         expected: Collection[int],
-        asked_at: float | None = None,
+        requested_at: float | None = None,
     ) -> Steps[None]:
         """Store the groups that one broker listed, incrementally.
 
-        `expected` holds the brokers that are up, which have taken over the groups of all others. `asked_at` is
+        `expected` holds the brokers that are up, which have taken over the groups of all others. `requested_at` is
         the `time.monotonic()` of the request and defaults to now.
         """
-        asked_at = time.monotonic() if asked_at is None else asked_at
-        has_changed = yield from self._lists.take(broker, groups, expected, asked_at)
+        requested_at = time.monotonic() if requested_at is None else requested_at
+        has_changed = yield from self._lists.take(broker, groups, expected, requested_at)
         view = self.view
         if has_changed and view.is_listed and not view.stale_coordinators and broker in self._listed_at:
             for name in self._lists.by_name.keys() - view.by_name.keys() - self._ledger.records.keys():
                 self._ledger.of(name).created_after = self._listed_at[broker]
-        self._listed_at[broker] = asked_at
+        self._listed_at[broker] = requested_at
         self._publish_lists(expected, is_new=has_changed)
         self._ledger.drop_deleted(self.view, self._is_offline, time.time())
 
@@ -229,16 +229,16 @@ class GroupStore:
 
     # Group details
 
-    def take_groups(self, told: Mapping[str, GroupReport], read_at: float, *, shows: bool = True) -> None:
+    def take_groups(self, reported: Mapping[str, GroupReport], read_at: float, *, shows: bool = True) -> None:
         """Store the members and committed offsets that a coordinator reported.
 
         If `shows` is false, they are published later, together with the end offsets.
         """
-        self._write_blocking(self.groups_in_steps(told, read_at, shows=shows, has_members=shows))
+        self._write_blocking(self.groups_in_steps(reported, read_at, shows=shows, has_members=shows))
 
     def groups_in_steps(
         self,
-        told: Mapping[str, GroupReport],
+        reported: Mapping[str, GroupReport],
         read_at: float,
         *,
         shows: bool = True,
@@ -252,7 +252,7 @@ class GroupStore:
         """
         self._ledger.remember(self.last_active)
         self.last_active = {}
-        for name, report in told.items():
+        for name, report in reported.items():
             is_gone = self.view.is_listed and name not in self.view.by_name
             if not is_gone and (has_members or name not in self.visible or name not in self._reports):
                 uncommitted = [] if topics is None else (yield from find_uncommitted(report, topics))
@@ -261,7 +261,7 @@ class GroupStore:
                     name, report.seen, self.view.by_name.get(name), read_at, time.monotonic()
                 )
         if shows:
-            self._mark_dirty(told)
+            self._mark_dirty(reported)
         yield
 
     def offsets_of(self, name: str) -> CommittedOffsets:
@@ -302,18 +302,18 @@ class GroupStore:
     def ends_in_steps(
         self,
         committed: Mapping[str, CommittedOffsets],
-        asked: Iterable[TopicPartition],
+        requested: Iterable[TopicPartition],
         ends: Mapping[TopicPartition, tuple[int, float]],
         starts: Mapping[TopicPartition, int],
     ) -> Steps[None]:
         """Store start and end offsets, and add a lag sample for each committed partition, incrementally.
 
-        Each end offset comes with its `time.monotonic()`. A partition that is in `asked` but not in `ends`
+        Each end offset comes with its `time.monotonic()`. A partition that is in `requested` but not in `ends`
         becomes unknown. `committed` must hold the offsets known when the ends were requested, because newer
         ones would appear to be beyond the end.
         """
         self._reset_after_suspend()
-        yield from self._ranges.take(ends, starts, asked)
+        yield from self._ranges.take(ends, starts, requested)
         pace = StepTimer()
         for name, offsets in committed.items():
             if name not in self._reports:
@@ -333,7 +333,7 @@ class GroupStore:
                 if is_new:
                     series[key] = LagSeries(record.progress_of(key))
                 known = series[key]
-                offset = commit.offset if commit.told_lag is None else known.share_position(commit, end)
+                offset = commit.offset if commit.reported_lag is None else known.share_position(commit, end)
                 sample = Sample(at, offset, end, commit.lag(end, start or 0), start)
                 if not is_new and offset != known.committed:
                     moved.add(key[0])
@@ -487,7 +487,7 @@ class GroupStore:
             past=record.lags,
             is_partial=report.is_partial,
             steady_since=presence.steady_since,
-            manned_at=presence.last_member_at,
+            last_member_at=presence.last_member_at,
             behind_since=record.behind_since,
             assigned_topics=presence.topics or topics,
             stopped_at=stopped_at,

@@ -60,7 +60,7 @@ def judge(detail: GroupDetail, watched_s: float | None = None, *, must_run: bool
     is_gone = not has_members(detail) and (absence_s is None or absence_s >= FAR_BEHIND_S)
     for chunk in step_chunks((yield from select_consumed(detail))):
         lags.update(part.lag for part in chunk)
-        stuck += (part for part in chunk if part.standing and is_stuck(part, detail, watched_s))
+        stuck += (part for part in chunk if part.stall and is_stuck(part, detail, watched_s))
         stopped += (part for part in chunk if is_gone and _has_stopped(part, detail))
         lagging += (part for part in chunk if (part.behind_s or 0.0) >= FAR_BEHIND_S)
         yield
@@ -79,15 +79,15 @@ def group_status(detail: GroupDetail) -> LagStatus | None:
     """Return the worst status of the partitions that a group reads, including those that it has yet to commit."""
     status = as_consumed(detail).status
     is_stuck_without_joining = (
-        status is LagStatus.STOPPED and detail.manned_at is None and detail.activity.stuck
+        status is LagStatus.STOPPED and detail.last_member_at is None and detail.activity.stuck
     )
     return LagStatus.STALLED if is_stuck_without_joining or stuck_before_first_commit(detail) else status
 
 
 def is_stuck(part: GroupPartition, detail: GroupDetail, watched_s: float | None = None) -> bool:
     """Return whether a partition's consumer has run for too long without a commit, even if it has left since."""
-    if part.standing and (part.topic, part.index) in detail.activity.stuck and is_overdue(part):
-        return has_members(detail) or (part.standing.for_s < ABANDONED_S and not is_disposable(detail))
+    if part.stall and (part.topic, part.index) in detail.activity.stuck and is_overdue(part):
+        return has_members(detail) or (part.stall.for_s < ABANDONED_S and not is_disposable(detail))
     return part.status in _BLOCKED and has_members(detail) and is_stalled_too_long(part, detail, watched_s)
 
 
@@ -102,18 +102,18 @@ def stuck_before_first_commit(detail: GroupDetail) -> list[GroupPartition]:
 def as_stalled(wait: FirstCommitWait) -> GroupPartition:
     """Describe a partition without an offset so that the rules for stalls apply to it."""
     stall = Stall(wait.for_s, wait.pause_s, is_whole=True)
-    return GroupPartition(*wait.key, None, None, None, status=LagStatus.STALLED, standing=stall)
+    return GroupPartition(*wait.key, None, None, None, status=LagStatus.STALLED, stall=stall)
 
 
 def overdue_stall_s(part: GroupPartition, stall: Stall) -> float:
     """Return a stall's length if that alone makes it overdue, or else 0. An old record may only be a backlog."""
-    is_unusual = part.is_off_by_one is not None and is_overdue(replace(part, standing=stall, behind_s=None))
+    is_unusual = part.is_off_by_one is not None and is_overdue(replace(part, stall=stall, behind_s=None))
     return stall.for_s if is_unusual else 0.0
 
 
 def absent_s(detail: GroupDetail) -> float | None:
     """Return the time since the group's last member or logged commit, or None if neither is known."""
-    since = detail.manned_at or detail.stopped_at
+    since = detail.last_member_at or detail.stopped_at
     return None if since is None else (detail.read_at or 0.0) - since
 
 
@@ -125,13 +125,15 @@ def is_disposable(detail: GroupDetail) -> bool:
 def is_expected_back(detail: GroupDetail) -> bool:
     """Return whether ktui saw members whose absence is an outage."""
     return (
-        detail.manned_at is not None and (absent_s(detail) or 0.0) < ABANDONED_S and not is_disposable(detail)
+        detail.last_member_at is not None
+        and (absent_s(detail) or 0.0) < ABANDONED_S
+        and not is_disposable(detail)
     )
 
 
 def has_finished_run(detail: GroupDetail) -> bool:
     """Return whether a job has just caught up and left, going by the produce rate instead of record timestamps."""
-    if has_members(detail) or detail.manned_at is None or (absent_s(detail) or 0.0) >= FAR_BEHIND_S:
+    if has_members(detail) or detail.last_member_at is None or (absent_s(detail) or 0.0) >= FAR_BEHIND_S:
         return False
     parts = as_consumed(detail).parts
     activity = detail.activity
@@ -144,7 +146,7 @@ def has_finished_run(detail: GroupDetail) -> bool:
 
 
 def _has_stopped(part: GroupPartition, detail: GroupDetail) -> bool:
-    is_first_sample = part.standing is None and detail.manned_at is None
+    is_first_sample = part.stall is None and detail.last_member_at is None
     has_waited = part.status is LagStatus.STOPPED and unread_s(part) >= FAR_BEHIND_S
     return has_waited and (is_first_sample or not is_still_committed(part))
 
@@ -152,7 +154,7 @@ def _has_stopped(part: GroupPartition, detail: GroupDetail) -> bool:
 def _trend(detail: GroupDetail, lagging: Sequence[GroupPartition], *, is_one_off: bool) -> GroupProgress:
     """Judge a group that is far behind. Only commits show its speed: the lag of a finished job grows too."""
     activity = detail.activity
-    has_just_committed = any(part.standing is None for part in lagging)
+    has_just_committed = any(part.stall is None for part in lagging)
     if not (has_members(detail) or is_recently_active(detail) or activity.losing_ground):
         return GroupProgress.UNKNOWN
     if activity.was_slow and activity.awaits_commit and has_finished_run(detail):

@@ -57,7 +57,7 @@ _CONFIG_OPERATIONS: Final = ("create-topic", "restore-topic", "alter-config", "a
 
 @dataclass
 class LiveCluster(Generic[Maker]):
-    """The connections and metadata sources of one cluster, and the publisher (`pictures`) of its state.
+    """The connections and metadata sources of one cluster, and the publisher (`publisher`) of its state.
 
     Use it from one event loop only.
     """
@@ -66,7 +66,7 @@ class LiveCluster(Generic[Maker]):
     pool: BrokerPool
     controllers: BrokerPool
     poll: PollSource
-    pictures: Maker
+    publisher: Maker
     zookeeper: ZooKeeperSource | None = None
     sources: list[ClusterSource] = field(default_factory=list)
     knows_sizes: bool = False
@@ -74,7 +74,7 @@ class LiveCluster(Generic[Maker]):
 
     def __post_init__(self) -> None:
         self.lock = WriteLock.from_config(self.target)
-        self.pictures.on_lost = self._report_all
+        self.publisher.on_lost = self._report_all
         self.checks_may_start = asyncio.Event()
         """Cleared to postpone the checks that `with_groups` adds."""
         self.checks_may_start.set()
@@ -97,7 +97,7 @@ class LiveCluster(Generic[Maker]):
             pending_deletions=None if self.zookeeper is None else self.zookeeper.pending_deletions,
             guard=self.pool.guard,
             controllers=self.controllers,
-            has_no_controller=lambda: self.pictures.snapshot().has_no_controller,
+            has_no_controller=lambda: self.publisher.snapshot().has_no_controller,
         )
         if self.target.is_timeout_typed:
             admin.client.limit_failover(self.target.timeout_s)
@@ -106,7 +106,7 @@ class LiveCluster(Generic[Maker]):
             self.target,
             principal=self.pool.security.principal,
             lock=self.lock,
-            snapshot=self.pictures.snapshot,
+            snapshot=self.publisher.snapshot,
             on_done=self._on_change_applied,
             verify_cluster=self._verify_addresses,
             around_send=self._track_change,
@@ -151,7 +151,7 @@ class LiveCluster(Generic[Maker]):
             self.poll.config_source.after_change(affects_all_topics=is_default)
         elif name == "unregister-broker":
             broker = cast("UnregisterBroker", change).broker
-            self.pictures.run_with_reducer(partial(self.pictures.reducer.forget_broker, broker))
+            self.publisher.run_with_reducer(partial(self.publisher.reducer.forget_broker, broker))
 
     async def read_configs(self) -> str | None:
         """Read the topic configs again at the user's request, and return a message that says what happens."""
@@ -163,7 +163,7 @@ class LiveCluster(Generic[Maker]):
 
     def _known_size(self, topic: str) -> int | None:
         """Return the topic's size in bytes from the latest snapshot, or None if it is unknown or stale."""
-        snapshot = self.pictures.snapshot()
+        snapshot = self.publisher.snapshot()
         is_stale = has_stale_size(snapshot.topics.get(topic), brokers_with_stale_sizes(snapshot))
         return None if is_stale else snapshot.sizes.by_topic.get(topic)
 
@@ -173,12 +173,12 @@ class LiveCluster(Generic[Maker]):
         from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
         from ktui.adapters.groups.poller import GroupPoller
 
-        snapshot = self.pictures.snapshot
+        snapshot = self.publisher.snapshot
         poll = self.poll
         return GroupPoller(
             self.pool,
             snapshot,
-            self.pictures.take_groups,
+            self.publisher.take_groups,
             CommitPatternReader(self.pool, snapshot),
             is_topic_idle=lambda topic: poll.state.may_rest and poll.rates.is_topic_idle(topic),
         )
@@ -190,8 +190,8 @@ class LiveCluster(Generic[Maker]):
 
         return TransactionPoller(
             self.pool,
-            self.pictures.snapshot,
-            self.pictures.take_transactions,
+            self.publisher.snapshot,
+            self.publisher.take_transactions,
             timeout_s=self.target.timeout_s,
         )
 
@@ -204,10 +204,10 @@ class LiveCluster(Generic[Maker]):
         from ktui.adapters.connectors.members import ConnectMembers
         from ktui.adapters.connectors.poller import ConnectorPollerGroup
 
-        members = ConnectMembers(self.pool, self.pictures.snapshot)
+        members = ConnectMembers(self.pool, self.publisher.snapshot)
         return ConnectorPollerGroup(
             create_workers(self.target),
-            self.pictures.take_connectors,
+            self.publisher.take_connectors,
             self._state_times,
             members.mark_departed_workers,
         )
@@ -215,7 +215,7 @@ class LiveCluster(Generic[Maker]):
     def _create_latency_poller(self) -> LatencyPoller:
         from ktui.adapters.latency.poller import LatencyPoller
 
-        return LatencyPoller(self.poll.state, self.pictures.snapshot, self.poll.enable_metrics())
+        return LatencyPoller(self.poll.state, self.publisher.snapshot, self.poll.enable_metrics())
 
     async def _watch_flows(self) -> None:
         from ktui.adapters.client.client import KafkaClient
@@ -223,15 +223,15 @@ class LiveCluster(Generic[Maker]):
 
         client = KafkaClient(self.pool, timeout_s=self.target.timeout_s)
         poller = FlowPoller(
-            client, self.pictures.snapshot, lambda: self.groups.view, lambda: bool(self.target.mask_rules)
+            client, self.publisher.snapshot, lambda: self.groups.view, lambda: bool(self.target.mask_rules)
         )
-        await poller.run(self.pictures.take_flows)
+        await poller.run(self.publisher.take_flows)
 
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:
         """Read when each connector and task entered its current state, or return None until the topics are loaded."""
         from ktui.adapters.connectors.status_log import read_state_times
 
-        snapshot = self.pictures.snapshot()
+        snapshot = self.publisher.snapshot()
         return await read_state_times(self.pool, snapshot.topics, connectors) if snapshot.is_loaded else None
 
     async def run(self, *, with_groups: bool = False, with_connectors: bool = False) -> None:
@@ -240,20 +240,22 @@ class LiveCluster(Generic[Maker]):
             for source in self.sources:
                 tasks.create_task(_run_source(self, source), name=f"source {source.name}")
             if with_connectors and self.connectors is not None:
-                watch = supervise_watch("connectors", self.connectors.run, self.pictures)
+                watch = supervise_watch("connectors", self.connectors.run, self.publisher)
                 tasks.create_task(watch, name="connectors")
             if with_groups:
                 if not self.checks_may_start.is_set():
                     from ktui.adapters.groups.snapshot import GroupsSnapshot
 
-                    self.pictures.take_groups(GroupsSnapshot())  # Unchecked groups must not count as healthy.
+                    self.publisher.take_groups(
+                        GroupsSnapshot()
+                    )  # Unchecked groups must not count as healthy.
                     await self.checks_may_start.wait()
-                tasks.create_task(supervise_watch("groups", self.groups.run, self.pictures), name="groups")
-                watch = supervise_watch("transactions", self.transactions.run, self.pictures)
+                tasks.create_task(supervise_watch("groups", self.groups.run, self.publisher), name="groups")
+                watch = supervise_watch("transactions", self.transactions.run, self.publisher)
                 tasks.create_task(watch, name="transactions")
-                measure = partial(self._create_latency_poller().run, self.pictures.take_latency)
-                tasks.create_task(supervise_watch("latency", measure, self.pictures), name="latency")
-                tasks.create_task(supervise_watch("mirror", self._watch_flows, self.pictures), name="mirror")
+                measure = partial(self._create_latency_poller().run, self.publisher.take_latency)
+                tasks.create_task(supervise_watch("latency", measure, self.publisher), name="latency")
+                tasks.create_task(supervise_watch("mirror", self._watch_flows, self.publisher), name="mirror")
 
     def set_pace(self, pace: float) -> None:
         """Multiply every polling period by `pace`. A value of 1 restores the defaults."""
@@ -317,7 +319,10 @@ class LiveCluster(Generic[Maker]):
     def retry_now(self) -> None:
         """Retry all of this cluster's connections immediately, even after failed authentication."""
         # Only this cluster's addresses: a process may serve many clusters, whose rejected credentials stay on hold.
-        metrics = {**self.target.metrics_urls_for(self.pictures.snapshot().hosts), **self.target.metrics_urls}
+        metrics = {
+            **self.target.metrics_urls_for(self.publisher.snapshot().hosts),
+            **self.target.metrics_urls,
+        }
         urls = filter(None, (self.target.schema_registry, *metrics.values()))
         addresses = parse_web_addresses(urls, "must be an http or https URL")
         login_gate.retry_logins_now((*self.target.connect, *addresses))
@@ -361,7 +366,7 @@ async def _run_source(cluster: LiveCluster[Maker], source: ClusterSource) -> Non
         with suppress(TimeoutError):
             async with network_timeout(QUICK_TIMEOUT_S, cluster.pool.network):
                 await cluster.poll.brokers.first_round.wait()
-    await supervise(source, cluster.pictures)
+    await supervise(source, cluster.publisher)
 
 
 def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> None:
@@ -435,7 +440,7 @@ def _with_other_sources(
         pool=brokers.pool,
         controllers=poll.state.controllers,
         poll=poll,
-        pictures=publisher,
+        publisher=publisher,
         zookeeper=zookeeper,
         sources=sources,
         knows_sizes=knows_sizes,

@@ -36,7 +36,7 @@ def with_feasible_step(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
 
 def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAction, str] | None:
     if snapshot.has_no_controller or snapshot.is_unanswered:
-        return SuggestedAction.LOOK, "no change is possible until the brokers and a controller respond"
+        return SuggestedAction.INVESTIGATE, "no change is possible until the brokers and a controller respond"
     about = problem.about
     match problem.next:
         case SuggestedAction.ELECT if not count_displaced_leaders(snapshot.topics):
@@ -46,7 +46,7 @@ def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAct
             from ktui.adapters.live.feasible_placements import placement_obstacle
 
             if reason := placement_obstacle(snapshot, problem):
-                return SuggestedAction.LOOK, reason
+                return SuggestedAction.INVESTIGATE, reason
         case SuggestedAction.ADD_VOTER if snapshot.quorum is not None and about.controller is not None:
             if not is_caught_up(replicas_of(snapshot.quorum, about.controller)[0]):
                 return SuggestedAction.WAIT, "it must first catch up with the metadata log"

@@ -57,7 +57,7 @@ class Feed:
     @property
     def cluster_state(self) -> ClusterState:
         """Return the latest cluster state."""
-        return self.cluster.pictures.picture
+        return self.cluster.publisher.state
 
     def begin(self) -> None:
         """Start polling early, while the UI is still loading and has priority. `start` then delivers the results."""
@@ -89,15 +89,15 @@ class Feed:
         for call in pending:
             call()
 
-    def start(self, on_picture: StateCallback, say: Callable[[str], None] = lambda message: None) -> None:
-        """Start delivering cluster states to `on_picture`, on the feed's thread and at most about twenty times
+    def start(self, on_state: StateCallback, on_notice: Callable[[str], None] = lambda message: None) -> None:
+        """Start delivering cluster states to `on_state`, on the feed's thread and at most about twenty times
         a second.
         """
-        self._on_state = on_picture
+        self._on_state = on_state
         if self._thread is None:
             self._start_thread()
         else:
-            self._call_on_loop(lambda: on_picture(self.cluster_state))
+            self._call_on_loop(lambda: on_state(self.cluster_state))
 
     def stop(self, limit_s: float = 1.0) -> None:
         """Cancel all work, and wait up to `limit_s` seconds for the thread to end."""
@@ -112,13 +112,13 @@ class Feed:
             if thread is not threading.current_thread():
                 thread.join(limit_s)
 
-    def look_at(self, topics: Collection[str]) -> None:
+    def set_visible_topics(self, topics: Collection[str]) -> None:
         """Set the topics that are on screen, which are polled more often."""
         visible = frozenset(topics)
         for source in self.cluster.sources:
             self._call_on_loop(source.set_visible_topics, visible)
 
-    def look_at_groups(self, wanted: GroupInterest) -> None:
+    def set_group_interest(self, wanted: GroupInterest) -> None:
         """Set the groups that are on screen. No other groups are polled."""
         self._call_on_loop(self.cluster.groups.set_interest, wanted)
 

@@ -29,8 +29,8 @@ class MetadataNotes:
     ) -> None:
         """Note why the brokers or these topics are not confirmed and, with `names_stale`, who was ignored."""
         doubts = [*filter(None, map(confirmation.doubt, (None, *topics)))]
-        self._disputes.update(doubt.sentence for doubt in doubts if doubt.is_dispute)
-        notes = (confirmation.stale_note if names_stale else None, *(doubt.sentence for doubt in doubts))
+        self._disputes.update(doubt.message for doubt in doubts if doubt.is_dispute)
+        notes = (confirmation.stale_note if names_stale else None, *(doubt.message for doubt in doubts))
         self._by_cluster[target.name or str(target.bootstrap_servers[0])] = [
             *filter(None, dict.fromkeys(notes))
         ]

@@ -89,7 +89,7 @@ class OpenCluster:
         """Start the cluster's sources. `changed` must be set whenever there is a new cluster state."""
         self._for_change = for_change
         self._cluster = cluster
-        self._publisher: SnapshotPublisher = cluster.pictures
+        self._publisher: SnapshotPublisher = cluster.publisher
         self._changed = changed
         self.confirmation: Confirmation | None = None
         """What other brokers made of the metadata in the first snapshot."""
@@ -534,7 +534,7 @@ class OpenCluster:
         """Return whether the brokers, topics and mode are known, and every working source has reported."""
         self._publisher.flush()
         snapshot = self._publisher.snapshot()
-        is_mode_known = snapshot.mode is not Mode.UNKNOWN or self._cluster.poll.state.is_kind_told
+        is_mode_known = snapshot.mode is not Mode.UNKNOWN or self._cluster.poll.state.is_mode_reported
         is_loaded = snapshot.is_loaded and snapshot.brokers_loaded and is_mode_known
         zookeeper = self._cluster.zookeeper_in_use
         if self._cluster.poll.state.log.is_pending:

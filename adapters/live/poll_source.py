@@ -293,7 +293,7 @@ class PollSource:
             self._snapshot,
             on_view=self._on_rates,
             on_stale_leaders=self.topics.hurry,
-            look_at_sizes=lambda: self.log_dirs.hurry(),
+            refresh_sizes=lambda: self.log_dirs.hurry(),
         )
 
     def _add_rate_pollers(self) -> None:

@@ -9,7 +9,7 @@ from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterEvent,
     ControllerChanged,
-    ControllersAsked,
+    ControllersProbed,
     EligibleLeadersObserved,
     LogDirsObserved,
     MovingChanged,
@@ -63,7 +63,7 @@ class TimelineReducer(SnapshotReducer):
         reducer = TimelineReducer(timeline=timeline)
         reducer.last_controller = memory.controller
         reducer.brokers.recall(memory.brokers)
-        reducer.problems.recall(memory.troubles)
+        reducer.problems.recall(memory.unhealthy_partitions)
         reducer.timeline.elections.record(memory.unclean_elections)
         snapshot = reducer.apply(memory.events)
         reducer.timeline.clear(memory.taken_at)
@@ -95,7 +95,7 @@ class TimelineReducer(SnapshotReducer):
                 stamp(reporter), report.controller, report.reason, report.is_absent, kind=report.kind
             )
         yield QuorumObserved(stamp(), snapshot.quorum)
-        yield ControllersAsked(stamp(), snapshot.controllers)
+        yield ControllersProbed(stamp(), snapshot.controllers)
         for broker, (directories, sizes) in self._sizes.latest_reports().items():
             yield LogDirsObserved(stamp(), broker, directories, sizes)
         for (source, what, where), fault in self._sources.faults.items():

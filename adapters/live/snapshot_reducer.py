@@ -22,7 +22,7 @@ from ktui.adapters.cluster.events import (
     ClusterIdentified,
     ConfigsChanged,
     ControllerChanged,
-    ControllersAsked,
+    ControllersProbed,
     EligibleLeadersObserved,
     FeaturesChanged,
     Gap,
@@ -154,7 +154,7 @@ class SnapshotReducer:
                 if quorum is not None:
                     self._observer.quorum(event.stamp, quorum)
                 return snapshot if quorum == snapshot.quorum else replace(snapshot, quorum=quorum)
-            case ControllersAsked(controllers=controllers):
+            case ControllersProbed(controllers=controllers):
                 return replace(snapshot, controllers=controllers)
             case LogDirsObserved():
                 self._sizes.take(event)
@@ -245,7 +245,7 @@ class SnapshotReducer:
         diffs = view.take(event, self._settings, self._moving, self._adding)
         is_complete = isinstance(event, TopicsReplaced) and event.is_complete
         unclean = event.unclean if isinstance(event, TopicsReplaced) else ()
-        permission_changes = event.by_rights if isinstance(event, TopicsReplaced) else ()
+        permission_changes = event.permission_changes if isinstance(event, TopicsReplaced) else ()
         real_changes = (
             [diff for diff in diffs if not _is_permission_change(diff, permission_changes)]
             if permission_changes
@@ -357,7 +357,7 @@ class SnapshotReducer:
         brokers = self.brokers.update(registered, reported_topics.shares if is_loaded else {}, seen_at)
         faults = self._sources.current_faults()
         topics = self._served.follow(reported_topics, absent_brokers(brokers, faults))
-        self.problems.follow(topics, seen_at, is_first_look=not before.is_loaded)
+        self.problems.follow(topics, seen_at, is_first_snapshot=not before.is_loaded)
         if forgotten := {broker.id for broker in before.brokers}.difference(broker.id for broker in brokers):
             self._observer.brokers_forgotten(forgotten)
         report = self._resolve_controller(mode, brokers, seen_at)

@@ -107,7 +107,7 @@ class StateListener(Protocol):
     def rates(self, view: RatesSnapshot) -> None:
         """Receive new throughput rates."""
 
-    def picture(self, picture: ClusterState) -> None:
+    def on_state(self, state: ClusterState) -> None:
         """Receive the cluster state after the events that produced it. It may be the same object as before."""
 
 
@@ -135,7 +135,7 @@ class StatePublisher(SnapshotPublisher):
 
     def __init__(
         self,
-        on_picture: StateCallback = lambda state: None,
+        on_state: StateCallback = lambda state: None,
         *,
         screen: ScreenPriority | None = None,
         is_beside: bool = False,
@@ -144,16 +144,16 @@ class StatePublisher(SnapshotPublisher):
         screen = screen or ScreenPriority()
         super().__init__(reducer=TimelineReducer(screen=screen))
         self.problems = ProblemDetector(screen)
-        self.picture = ClusterState()
-        self._on_state = on_picture
+        self.state = ClusterState()
+        self._on_state = on_state
         self._listeners: list[StateListener] = []
-        self._rates = self.picture.rates
-        self._groups = self.picture.groups
-        self._connectors = self.picture.connectors
-        self._transactions = self.picture.transactions
+        self._rates = self.state.rates
+        self._groups = self.state.groups
+        self._connectors = self.state.connectors
+        self._transactions = self.state.transactions
         self._waiting_groups = WaitingGroups()
-        self._latency = self.picture.latency
-        self._flows = self.picture.flows
+        self._latency = self.state.latency
+        self._flows = self.state.flows
         self._standby = StandbyMarker()
         self._uses_worker_thread = is_beside
         self._is_building = False
@@ -189,7 +189,7 @@ class StatePublisher(SnapshotPublisher):
         self._rates = view
         for listener in self._listeners:
             listener.rates(view)
-        if not (self._uses_worker_thread and self.picture.rates is before and view.is_only_later(before)):
+        if not (self._uses_worker_thread and self.state.rates is before and view.is_only_later(before)):
             self._schedule_update()
 
     def take_groups(self, view: GroupsSnapshot) -> None:
@@ -264,7 +264,7 @@ class StatePublisher(SnapshotPublisher):
             return
         if isinstance(outcome := future.result(), Exception):
             log.error("failed to build the cluster state", exc_info=outcome)
-            outcome = self.picture, False
+            outcome = self.state, False
         deferred = self._deferred
         self._deferred = []
         try:
@@ -297,7 +297,7 @@ class StatePublisher(SnapshotPublisher):
         This can run on any thread, because it does not use the event loop.
         """
         reducer = self.reducer
-        before = self.picture
+        before = self.state
         is_complete = True
         try:
             connectors = updates.connectors.connectors
@@ -341,7 +341,7 @@ class StatePublisher(SnapshotPublisher):
     def _publish(self, updates: _PendingUpdates, state: ClusterState, is_complete: bool) -> None:
         """Notify the listeners, publish the state if it is new, and schedule a resync if events were lost."""
         loop = asyncio.get_running_loop()
-        before = self.picture
+        before = self.state
         self._next_at = loop.time() + BATCH_S
         if not is_complete and self._resync_timer is None:
             has_failed_again = loop.time() - self._resynced_at < MAX_RESYNC_DELAY_S
@@ -354,10 +354,10 @@ class StatePublisher(SnapshotPublisher):
         for listener in self._listeners:
             if updates.events:
                 listener.events(updates.events)
-            listener.picture(state)
+            listener.on_state(state)
         if state is before:
             return
-        self.picture = state
+        self.state = state
         if state.snapshot.is_loaded and not before.snapshot.is_loaded:
             freeze_loaded_objects()
         self._on_state(state)

@@ -259,8 +259,8 @@ class MetadataState:
     def _apply_acl(self, change: AclAdded | AclRemoved) -> None:
         """Add or remove an ACL, and record the change in the journal."""
         if isinstance(change, AclAdded):
-            self.acls[change.id] = change.sentence
-            self.journal.acls_added.append(change.sentence)
+            self.acls[change.id] = change.description
+            self.journal.acls_added.append(change.description)
             return
         description = self.acls.pop(change.id, None)
         if description is not None:

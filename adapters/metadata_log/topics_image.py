@@ -225,7 +225,7 @@ class TopicsImage:
         has_holes = any(self._builders[topic].has_holes for topic in self._builders.keys() & topics.keys())
         if topics.keys() <= self.by_id.keys() and not has_holes:
             numbers = dict(zip(topics, range(len(topics)), strict=True))
-            changes = zip(map(numbers.__getitem__, run.topics), run.partitions, run.told, strict=True)
+            changes = zip(map(numbers.__getitem__, run.topics), run.partitions, run.values, strict=True)
             steps = apply_leader_isr_changes([self._current_table(topic) for topic in topics], list(changes))
             if steps is not None:
                 self._store_bulk_updates(dict(zip(topics, steps, strict=True)))

@@ -70,7 +70,7 @@ class MetricsExporter:
         self._aggregated: set[str] = set()
         """Which of topics and groups have ever exceeded the limit. Near it, the series would otherwise flap."""
         self._offsets = OffsetRangePoller(
-            cluster.pool, lambda: cluster.pictures.snapshot().topics, interval_s=interval_s
+            cluster.pool, lambda: cluster.publisher.snapshot().topics, interval_s=interval_s
         )
         self.page: CompressedPage = {}
         self._topics = TopicMap.of(())
@@ -115,7 +115,7 @@ class MetricsExporter:
         groups = state.groups
         while time.monotonic() < due_at:
             await _next_check()
-            latest = self._cluster.pictures.picture
+            latest = self._cluster.publisher.state
             poller = self._cluster.groups
             if (
                 latest.snapshot.topics is not state.snapshot.topics
@@ -131,7 +131,7 @@ class MetricsExporter:
     async def _render_pages(self) -> None:
         """Render a page on a worker thread after each change, pausing in proportion to the time that it takes."""
         while True:
-            state = self._cluster.pictures.picture
+            state = self._cluster.publisher.state
             offsets = self._offsets.responses
             self._aggregate_if_large("topics", state.snapshot.topics.partition_count)
             self._aggregate_if_large("groups", _count_group_partitions(state.groups))
@@ -171,7 +171,7 @@ class MetricsExporter:
         Rendering a new page can take seconds. This method is thread-safe.
         """
         with self._lock:
-            state = self._cluster.pictures.picture
+            state = self._cluster.publisher.state
             topics = state.snapshot.topics
             groups = state.groups.by_name
             deleted_topics = (

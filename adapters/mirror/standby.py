@@ -28,7 +28,7 @@ class GroupActivity(NamedTuple):
     @classmethod
     def of(cls, detail: GroupDetail) -> GroupActivity:
         committed = {(part.topic, part.index): part.committed for part in detail.parts or ()}
-        active_at = max(detail.manned_at or 0.0, (detail.stopped_at or 0.0) - _SYNC_DELAY_S)
+        active_at = max(detail.last_member_at or 0.0, (detail.stopped_at or 0.0) - _SYNC_DELAY_S)
         return cls(committed, detail.read_at or 0.0, active_at)
 
 

@@ -210,12 +210,12 @@ Values: TypeAlias = Mapping[str, Any]
 
 
 class FieldError(ValueError):
-    """Raised when an input is missing or invalid. `field` is the field to fix, and `sentence` is the message."""
+    """Raised when an input is missing or invalid. `field` is the field to fix, and `message` is the message."""
 
-    def __init__(self, field: Field | OneOf, sentence: str) -> None:
-        super().__init__(sentence)
+    def __init__(self, field: Field | OneOf, message: str) -> None:
+        super().__init__(message)
         self.field = field
-        self.sentence = sentence
+        self.message = message
 
 
 def parse_field_value(field: Field, text: str | Sequence[str] | bool | None, now: FieldTimeContext) -> Any:

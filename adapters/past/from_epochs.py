@@ -101,7 +101,7 @@ async def read_epochs(
     incidents = Timeline().incidents
     for entry in sorted(entries, key=lambda entry: (entry.at, entry.broker)):
         incidents.add(entry, entry.kind)
-    groups = incidents.store.snapshot().stories
+    groups = incidents.store.snapshot().groups
     begins_at = min((begins_at, *(entry.at for entry in entries)))
     if unsampled:
         brokers = f"broker{'s' if len(unsampled) > 1 else ''} {', '.join(unsampled)}"

@@ -71,7 +71,7 @@ def _interpret(window: LogWindow, events: LogEvents, skew_s: float, query: PastQ
         PastSource.METADATA_LOG,
         min(window.ends_at, max(window.begins_at, timeline.since or 0.0)),
         window.ends_at,
-        timeline.stories,
+        timeline.groups,
         ("old values", *events.unknown, "quorum losses", "consumer groups", "connectors"),
         tuple(notes),
     )

@@ -59,7 +59,7 @@ def _play(
         if time.thread_time() > deadline:
             return None
         if reducer is not None and reducer is not player.reducer:
-            groups += map(unfinished, reducer.timeline.view.stories)
+            groups += map(unfinished, reducer.timeline.view.groups)
         reducer = player.reducer
         recorded = player.snapshot.cluster_id
         if recorded is not None and recorded != cluster_id:  # One directory can hold clusters in succession.
@@ -76,7 +76,7 @@ def _play(
         PastSource.RECORDING,
         begins_at,
         min(query.until, player.tape.ends_at),
-        tuple(group for group in (*groups, *timeline.stories) if _seen_until(group) > begins_at),
+        tuple(group for group in (*groups, *timeline.groups) if _seen_until(group) > begins_at),
         ("changes between polls", "ACLs", "most configs", "consumer groups")
         if is_polled
         else ("consumer groups",),

@@ -81,9 +81,7 @@ def _as_past(entries: Sequence[TimelineEntry], unknown: tuple[str, ...], query: 
         if query.since <= entry.at < ends_at:
             incidents.add(entry, entry.kind, joins_s=0.0 if entry.topic is None else MAX_GAP_S / 2)
     notes = (f"times are ZooKeeper's, whose clock is at least {ahead_s:,.0f} s ahead",) if is_ahead else ()
-    return Past(
-        PastSource.ZOOKEEPER, query.since, ends_at, incidents.store.snapshot().stories, unknown, notes
-    )
+    return Past(PastSource.ZOOKEEPER, query.since, ends_at, incidents.store.snapshot().groups, unknown, notes)
 
 
 def _stamp(at_ms: int) -> Stamp:

@@ -96,8 +96,8 @@ class LogEvents:
             case records.FeatureSet():
                 self._timeline.features_changed(stamp, {change.name: change.level})
             case records.AclAdded():
-                self._acls[change.id] = change.sentence
-                self._timeline.acls_changed(stamp, [change.sentence], ())
+                self._acls[change.id] = change.description
+                self._timeline.acls_changed(stamp, [change.description], ())
             case records.AclRemoved():
                 removed = self._acls.pop(change.id, f"ID {format_topic_id(change.id)}")
                 self._timeline.acls_changed(stamp, (), [removed])

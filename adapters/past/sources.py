@@ -77,7 +77,7 @@ async def with_epoch_hint(past: Past, cluster: LiveCluster[Any], first: ClusterS
 
     try:
         hint = await read_epochs(
-            cluster.pool, first, cluster.pictures.snapshot(), past.begins_at, past.ends_at
+            cluster.pool, first, cluster.publisher.snapshot(), past.begins_at, past.ends_at
         )
     except AdapterError as error:
         return replace(past, notes=(*past.notes, f"cannot use leader epochs: {error}"))

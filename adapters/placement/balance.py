@@ -36,7 +36,7 @@ _TICKS_PER_REPORT: Final = 256
 _MANY_MOVES: Final = 4
 _LARGE_GAIN: Final = 0.5
 _NOTABLE_GAIN: Final = 0.2
-_STRETCHES: Final = (1.2, 1.5, 2, inf)
+_CAP_FACTORS: Final = (1.2, 1.5, 2, inf)
 """The steps in which topic spread gives way to a full disk."""
 
 
@@ -231,13 +231,13 @@ def _relieve_despite_spread(start: Placement, goal: BalanceGoal, mean: float, ti
     if all(load <= caps[broker] for broker, load in start.load.items()):
         return None
     placement = start.copy()
-    placement.spread.stretch = inf
+    placement.spread.cap_factor = inf
     if _relieve_rest(placement, caps, tick) is None:
         return None
-    for stretch in (1, *_STRETCHES):
-        placement.spread.stretch = stretch
+    for cap_factor in (1, *_CAP_FACTORS):
+        placement.spread.cap_factor = cap_factor
         placement = _relieve_rest(placement, caps, tick) or placement
-    placement.spread.stretch = 1
+    placement.spread.cap_factor = 1
     return placement
 
 

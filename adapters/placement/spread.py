@@ -42,7 +42,7 @@ class TopicSpread:
         self.partitions: dict[str, list[int]] = defaultdict(list)
         for index, topic in enumerate(self.topics):
             self.partitions[topic].append(index)
-        self.stretch = 1.0
+        self.cap_factor = 1.0
         """The factor by which all caps are raised, to relieve a full disk."""
         self.received: dict[tuple[str, int], int] = {}
         """The number of new replicas, by topic and broker."""
@@ -96,7 +96,7 @@ class TopicSpread:
 
     def accepts(self, topic: str, broker: int, *, is_return: bool = False) -> bool:
         """Return whether a broker may hold one more replica. It may always just keep those that it had."""
-        if self.counts(topic).get(broker, 0) < self.stretch * self.caps(topic).get(broker, 0):
+        if self.counts(topic).get(broker, 0) < self.cap_factor * self.caps(topic).get(broker, 0):
             return True
         return is_return and not self.received.get((topic, broker))
 

@@ -168,7 +168,7 @@ class ControllerPoller(Poller):
         elif self.state.mode is Mode.ZOOKEEPER:
             await self._poll_with_zookeeper_brokers()
         else:
-            self.state.is_controller_told.set()
+            self.state.is_controller_reported.set()
             self.forget()
             await self._poll_quorum()
 
@@ -226,7 +226,7 @@ class ControllerPoller(Poller):
         self._last_metadata = None if is_random else raw
         controller_id = (await run_steps(MetadataDecoder().decode_named(raw))).header.controller_id
         self.state.controller_id = controller_id
-        self.state.is_controller_told.set()
+        self.state.is_controller_reported.set()
         stamp = self.state.stamp()
         if is_random:
             self.state.emit()

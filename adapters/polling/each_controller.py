@@ -17,7 +17,7 @@ from ktui.adapters.client.connections.reasons import CLOSED_WITH_PROVEN_SETTINGS
 from ktui.adapters.client.requests.describe_cluster import controllers_by_id
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import known_leader
-from ktui.adapters.cluster.events import ControllersAsked
+from ktui.adapters.cluster.events import ControllersProbed
 from ktui.adapters.cluster.model import ControllerProbe, Mode, Quorum
 from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
@@ -122,7 +122,7 @@ class EachControllerPoller(Poller):
             self.state.has_majority = _has_majority(results)
         if results != self._last_results:
             self._last_results = results
-            self.state.sink([ControllersAsked(self.state.stamp(), results)])
+            self.state.sink([ControllersProbed(self.state.stamp(), results)])
 
     def _judge(self, probe: ControllerProbe, probes: Sequence[ControllerProbe]) -> ControllerProbe:
         """Return a failed probe as unreachable, unless more than the failure suggests that the controller is gone.
@@ -135,13 +135,13 @@ class EachControllerPoller(Poller):
         is_accepted = any(evidence_of(other) is Evidence.CLOSED for other in self._errors.values())
         error = self._errors[probe.address]
         if is_accepted and error.kind is FailureKind.REFUSED:
-            return replace(probe, _is_confirmed_down=True)
+            return replace(probe, is_confirmed_down=True)
         is_missed = probe.id in self._absent or (len(probes) == 1 and not self._has_leader)
         if is_missed or self._is_route_open(probe, probes):
             # The controller is gone, so guesses about the security settings would mislead.
             is_closed = isinstance(error, ConnectError) and error.kind is FailureKind.CLOSED
             return replace(probe, reason=CLOSED_WITH_PROVEN_SETTINGS) if is_closed else probe
-        return replace(probe, answers=None, _is_silent=evidence_of(error) is Evidence.SILENCE)
+        return replace(probe, answers=None, is_silent=evidence_of(error) is Evidence.SILENCE)
 
     def _is_route_open(self, probe: ControllerProbe, probes: Sequence[ControllerProbe]) -> bool:
         """Return whether a controller would respond to ktui if it were running."""
@@ -217,7 +217,7 @@ class EachControllerPoller(Poller):
                 address_text,
                 None if evidence is Evidence.NOTHING else evidence is Evidence.RESPONSE,
                 reason=short_failure_reason(error),
-                _is_hung=self.state.controllers.network.node(address).is_hung,
+                is_hung=self.state.controllers.network.node(address).is_hung,
             )
         else:
             result = ControllerProbe(controller, address_text, True, leader_id=leader.id, epoch=leader.epoch)

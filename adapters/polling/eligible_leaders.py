@@ -64,7 +64,7 @@ class EligibleLeadersPoller(Poller):
         """Return the topics whose next leader may come from outside the ISR, by name. The result is cached."""
         topics = self._snapshot().topics
         if topics is not self._scanned[0]:
-            chunks = (chunk for chunk in topics.chunks if chunk.health.troubled)
+            chunks = (chunk for chunk in topics.chunks if chunk.health.unhealthy)
             found = {topic.name: topic for chunk in chunks for topic in chunk.topics if _is_affected(topic)}
             self._scanned = topics, found
         return self._scanned[1]

@@ -68,8 +68,8 @@ def hidden_topics_message(hidden: int, *, is_any: bool) -> str:
 class HiddenTopics:
     """A tracker of the topics that the principal may not describe. It reports their number as a fault."""
 
-    def __init__(self, state: PollState, *, asks_disks: bool = False) -> None:
-        """Create the tracker. Set `asks_disks` if no other poller describes the log directories."""
+    def __init__(self, state: PollState, *, describes_log_dirs: bool = False) -> None:
+        """Create the tracker. Set `describes_log_dirs` if no other poller describes the log directories."""
         self.names: set[str] = set()
         self.counts_at_any_size = False
         """Whether to describe the log directories once even on a large cluster, for commands that must miss no topic.
@@ -77,7 +77,7 @@ class HiddenTopics:
         self.listings_read: asyncio.Event | None = None
         """An event that is set when another poller has described the log directories, which saves doing it twice."""
         self._state = state
-        self._describes_log_dirs = asks_disks
+        self._describes_log_dirs = describes_log_dirs
         self._checked_at = -inf
         self._had_visible: bool | None = None
         self._failures: dict[int, AdapterError] = {}
@@ -87,13 +87,13 @@ class HiddenTopics:
         """Request topics by name to learn which are deleted and which are hidden. Raises AdapterError."""
         return await classify_missing_in_batches(lambda: self._state.any_broker(Lane.READ), names)
 
-    async def check(self, told: Collection[str], answer_bytes: int) -> None:
+    async def check(self, reported: Collection[str], answer_bytes: int) -> None:
         """Count and report the topics that are on disk but not in Metadata, unless they were counted recently.
 
-        `told` has the names of the visible topics, and `answer_bytes` is the size of the Metadata response.
+        `reported` has the names of the visible topics, and `answer_bytes` is the size of the Metadata response.
         """
         now = monotonic()
-        has_visible = bool(told)
+        has_visible = bool(reported)
         if has_visible is self._had_visible and now - self._checked_at < CHECK_INTERVAL_S:
             return
         self._had_visible = has_visible
@@ -107,7 +107,7 @@ class HiddenTopics:
         try:
             if is_large and self.counts_at_any_size:
                 await self._cache_disk_listings()
-            await self._update_names(told, may_query=may_query)
+            await self._update_names(reported, may_query=may_query)
         except AuthorizationError:
             self._report_count(has_visible, None)
         except AdapterError:
@@ -140,11 +140,11 @@ class HiddenTopics:
             None,
         )
 
-    async def recheck(self, told: Collection[str], answer_bytes: int) -> None:
+    async def recheck(self, reported: Collection[str], answer_bytes: int) -> None:
         """Repeat an earlier count now, because the log directories may have been described or denied since."""
         if self._had_visible is not None:
             self._checked_at = -inf
-            await self.check(told, answer_bytes)
+            await self.check(reported, answer_bytes)
 
     async def _update_names(self, visible: Collection[str], *, may_query: bool) -> None:
         """Update `names` with the topics that are on disk and confirmed to be hidden."""

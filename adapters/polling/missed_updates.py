@@ -184,7 +184,7 @@ def _pick_topics(topics: TopicMap, budget: int) -> list[Topic]:
     """Pick an unhealthy topic and random others, until they have `budget` partitions."""
     chunks = random.sample(topics.chunks, len(topics.chunks))
     unhealthy = (
-        each for chunk in chunks if chunk.health.troubled for each in chunk.topics if each.health.troubled
+        each for chunk in chunks if chunk.health.unhealthy for each in chunk.topics if each.health.unhealthy
     )
     shuffled = (each for chunk in chunks for each in random.sample(chunk.topics, len(chunk.topics)))
     picked: dict[str, Topic] = {}

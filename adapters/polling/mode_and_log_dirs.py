@@ -109,7 +109,7 @@ class ReassignmentsPoller(Poller):
         """
         await self.state.is_oriented.wait()
         if self.state.mode is Mode.ZOOKEEPER:
-            await self.state.is_controller_told.wait()
+            await self.state.is_controller_reported.wait()
         if self.state.mode is not Mode.ZOOKEEPER or self.state.is_claimed_by_kraft:
             return self.state.any_broker(Lane.FORWARD)
         if self.state.controller_id is None:
@@ -217,7 +217,7 @@ class ModePoller(EachBrokerPoller):
 
     async def poll(self) -> None:
         """Fetch the API versions of the brokers that are due, and report the cluster's mode and their releases."""
-        if self.state.mode is Mode.UNKNOWN or not self.state.is_kind_told:
+        if self.state.mode is Mode.UNKNOWN or not self.state.is_mode_reported:
             link = self.state.any_broker()
             if not self.state.scope.follows_changes:
                 await link.versions()
@@ -328,7 +328,7 @@ class ModePoller(EachBrokerPoller):
         text = metadata_version_text(level) if level is not None else None
         self.state.mode = mode
         self.state.metadata_version = text or self.state.metadata_version
-        self.state.is_kind_told = True
+        self.state.is_mode_reported = True
         self.state.orient()
         self.state.emit(ClusterIdentified(self.state.stamp(), None, self.state.cluster_mode, text))
 

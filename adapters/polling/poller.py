@@ -50,12 +50,12 @@ class PollState:
     mode: Mode = Mode.UNKNOWN
     is_oriented: asyncio.Event = field(default_factory=asyncio.Event)
     """Set once both the API versions of a broker and the broker list are known."""
-    is_kind_told: bool = False
+    is_mode_reported: bool = False
     """Whether a broker has reported its API versions, from which the mode is inferred."""
     brokers: Mapping[int, Broker] = field(default_factory=dict)
     controller_id: int | None = None
     """The ID of the controller broker in ZooKeeper mode."""
-    is_controller_told: asyncio.Event = field(default_factory=asyncio.Event)
+    is_controller_reported: asyncio.Event = field(default_factory=asyncio.Event)
     has_no_quorum: bool = False
     """Whether the KRaft quorum has no leader, in which case dead brokers are not fenced."""
     is_moving: bool = True
@@ -147,7 +147,7 @@ class PollState:
 
     def orient(self) -> None:
         """Set `is_oriented` if both the API versions and the broker list are known."""
-        if self.is_kind_told and self.brokers and not self.awaits_replicas:
+        if self.is_mode_reported and self.brokers and not self.awaits_replicas:
             self.is_oriented.set()
 
     def record_leadership(self, leader: int, *, is_denied: bool) -> None:

@@ -71,26 +71,26 @@ class TopicsPoller(Poller):
         self,
         state: PollState,
         on_names: OnNames,
-        asked: asyncio.Task[RawMetadata] | None = None,
+        prefetched: asyncio.Task[RawMetadata] | None = None,
         *,
         names_come_first: bool = False,
         counts_hidden: bool = False,
     ) -> None:
         """Create the poller.
 
-        `asked` is a first request that is already in flight. With `names_come_first`, `on_names` is called
+        `prefetched` is a first request that is already in flight. With `names_come_first`, `on_names` is called
         before a response is fully decoded. With `counts_hidden`, the poller describes log directories to count
         hidden topics, for use when no other poller does.
         """
         super().__init__(state)
-        self.hidden = HiddenTopics(state, asks_disks=counts_hidden)
+        self.hidden = HiddenTopics(state, describes_log_dirs=counts_hidden)
         self._missing: set[str] = set()
         """The topics that responses omit but that are not yet confirmed as deleted."""
         self._on_part = self._track_changes if names_come_first else None
-        self._prefetched = asked
+        self._prefetched = prefetched
         self.decoder = MetadataDecoder()
         self.bytes = 0
-        self.news = 0
+        self.change_count = 0
         """The number of responses that contained a change."""
         self._on_names = on_names
         self._requested_at = 0.0
@@ -183,7 +183,7 @@ class TopicsPoller(Poller):
             return
         removed = [*missing.gone, *missing.hidden]
         has_changed = bool(metadata.changed or removed)
-        self.news += has_changed
+        self.change_count += has_changed
         self._unchanged_since = inf if has_changed else min(self._unchanged_since, self._requested_at)
         seen_again = _names_among(self.hidden.names, metadata.changed)
         self.hidden.names -= seen_again
@@ -196,7 +196,7 @@ class TopicsPoller(Poller):
         self.state.emit(
             TopicsReplaced(
                 self.state.stamp(), metadata.changed, removed, is_complete=True,
-                by_rights=(*missing.hidden, *seen_again),
+                permission_changes=(*missing.hidden, *seen_again),
             )
         )  # fmt: skip
         self.hidden.names.update(missing.hidden)
@@ -284,8 +284,8 @@ def _names_among(names: set[str], states: Iterable[TopicState]) -> set[str]:
 
 def _has_short_isr_or_no_leader(state: TopicState) -> bool:
     """Return whether any partition of the topic has an incomplete ISR or no leader."""
-    if state.standing is not None:
-        return state.standing is HealthHint.SHORT
+    if state.health_hint is not None:
+        return state.health_hint is HealthHint.SHORT
     table = state.table
     if _NO_LEADER in raw_column(table, Column.LEADER):
         return True
@@ -342,7 +342,7 @@ class VisibleTopicsPoller(Poller):
         link = self.state.any_broker(Lane.READ)
         denials = Denials(link, ApiKey.METADATA, "topic", names)
         raw = await fetch_metadata(link, denials.to_request)
-        current = (names, strip_metadata_header(raw), self._all_topics.news)
+        current = (names, strip_metadata_header(raw), self._all_topics.change_count)
         if current == self._last_poll:
             self.state.emit()
             return

@@ -181,7 +181,7 @@ class SuggestedAction(StrEnum):
     """Renew the certificate."""
     WAIT = "wait"
     """Wait for the problem to resolve itself."""
-    LOOK = "look"
+    INVESTIGATE = "look"
     """Inspect the affected resource, since the next step depends on its state."""
     WHY = "why"
     """Run `ktui group why`."""
@@ -241,7 +241,7 @@ class Problem:
     since: float | None = None
     """The start time in seconds since the epoch, from the best source, or None if it predates the first check."""
     effect: ProblemImpact = NO_EFFECT
-    next: SuggestedAction = SuggestedAction.LOOK
+    next: SuggestedAction = SuggestedAction.INVESTIGATE
     reason: str | None = None
     """The explanation, as worded by the source that reported the problem."""
     may_follow_from: tuple[str, ...] = ()
@@ -250,7 +250,7 @@ class Problem:
     """The key of the problem that explains this one. An explained problem is not counted."""
     is_at_least: bool = False
     """Whether the problem may have begun before `since`."""
-    is_put_off: bool = False
+    is_snoozed: bool = False
     """Whether the user has snoozed the problem."""
     start_first: tuple[int, ...] | None = None
     """The brokers to start before a missing broker that may hold stale replicas. It is empty if they are unknown.
@@ -268,7 +268,7 @@ class Problem:
     """The kind of problem that must be fixed before this problem's next step can work."""
     may_be_running: bool = False
     """Whether a node to start appears to be hung or already starting, so that it should be checked instead."""
-    _first_may_be_running: bool = False
+    first_may_be_running: bool = False
     """Whether that is true of the node in `blocked_by` or, without one, of a broker in `start_first`."""
     min_isr: int | None = None
     """The min ISR, if it is the reason why a topic with several replicas cannot lose a broker."""
@@ -291,7 +291,7 @@ class Problem:
     @property
     def affects_health(self) -> bool:
         """Return whether the problem marks its subject as unhealthy, even if another problem explains it."""
-        return self.severity is not Severity.NOTE and not self.is_put_off
+        return self.severity is not Severity.NOTE and not self.is_snoozed
 
 
 def problem_key(kind: ProblemKind, about: ProblemSubject) -> str:

@@ -106,7 +106,7 @@ def with_prerequisites(problems: Sequence[Problem]) -> list[Problem]:
     lost = (each for kind in CONTROL_PLANE_KINDS for each in problems if each.kind is kind)
     blocker = next((problem for problem in lost if problem.next is SuggestedAction.START), None)
     return [
-        replace(problem, blocked_by=blocker.kind, _first_may_be_running=blocker.may_be_running)
+        replace(problem, blocked_by=blocker.kind, first_may_be_running=blocker.may_be_running)
         if blocker is not None
         and problem.kind is ProblemKind.BROKER_MISSING
         and problem.about.broker not in blocker.about.controllers

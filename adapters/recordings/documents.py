@@ -42,7 +42,7 @@ class ChapterState:
     """The version of ktui that wrote the chapter."""
     memory: ReducerCheckpoint
     rates: RatesState
-    pulse: SourceHealth
+    source_health: SourceHealth
     shown: DerivedState = field(default_factory=DerivedState)
     """The groups, connectors and problems. They are empty in recordings that predate their support."""
 
@@ -92,7 +92,7 @@ class HealthStep:
     """A step with the connection health, recorded once per second."""
 
     at: float
-    pulse: SourceHealth
+    source_health: SourceHealth
 
 
 @frozen
@@ -100,7 +100,7 @@ class DataLossStep:
     """A step that marks lost data in a recording. The steps after it are valid again."""
 
     at: float
-    sentence: str
+    message: str
 
 
 Step = ChapterState | CatchUpStep | EventsStep | RatesStep | DerivedStep | HealthStep | DataLossStep
@@ -167,9 +167,9 @@ class StepsWriter:
         """Append a delta that a `DerivedStateWriter` encoded into this writer's blobs."""
         self.steps.append([at, "shown", written])
 
-    def add_source_health(self, at: float, pulse: SourceHealth) -> None:
+    def add_source_health(self, at: float, source_health: SourceHealth) -> None:
         """Append a step with the connection health."""
-        self.steps.append([at, "pulse", to_plain(pulse)])
+        self.steps.append([at, "pulse", to_plain(source_health)])
 
     def payload(self) -> bytes:
         """Return the collected steps as the payload of a STEPS frame."""

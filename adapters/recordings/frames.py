@@ -55,7 +55,7 @@ class FrameHeader:
     """The decoded header of a frame: its type, timestamp, flags, and payload size and checksum."""
 
     kind: FrameKind
-    begins_anew: bool
+    follows_gap: bool
     at: float
     back: int
     """The distance in bytes back to the previous STATE frame, or 0 if there is none."""
@@ -95,12 +95,12 @@ def encode_frame(
     payload: bytes,
     *,
     back: int,
-    begins_anew: bool = False,
+    follows_gap: bool = False,
     is_routine: bool = False,
 ) -> bytes:
     """Return the bytes of a frame: a header with checksums, followed by `payload`."""
     head = _FRAME.pack(
-        MARKER, kind, begins_anew | is_routine << 1, at, back, len(payload), zlib.crc32(payload)
+        MARKER, kind, follows_gap | is_routine << 1, at, back, len(payload), zlib.crc32(payload)
     )
     return head + _CRC.pack(zlib.crc32(head)) + payload
 

@@ -32,7 +32,7 @@ class Chapter:
 
     offset: int
     at: float
-    begins_anew: bool
+    follows_gap: bool
 
 
 @frozen
@@ -84,7 +84,7 @@ def build_index(buffer: Buffer, name: str) -> ChapterIndex:
     while found is not None:
         offset, header = found
         if header.kind is FrameKind.STATE:
-            chapters.append(Chapter(offset, header.at, header.begins_anew))
+            chapters.append(Chapter(offset, header.at, header.follows_gap))
         found = _find_previous_frame(buffer, offset, header)
     if not chapters:
         raise ConfigError(f"{name} is a ktui recording, but contains no readable snapshot to start from")

@@ -69,7 +69,7 @@ class Checkpoint:
 class MetadataFiles:
     """The segments and checkpoints of a metadata log directory, each in offset order."""
 
-    folder: Path
+    directory: Path
     segments: tuple[Segment, ...]
     checkpoints: tuple[Checkpoint, ...]
     cluster_id: str | None
@@ -161,8 +161,8 @@ class MetadataLogTape:
     Raises ConfigError if the directory has no metadata log, or if no part of the log can be played.
     """
 
-    def __init__(self, folder: Path) -> None:
-        self._files = find_files(folder)
+    def __init__(self, directory: Path) -> None:
+        self._files = find_files(directory)
         self._corruption: dict[int, str] = {}
         """The corruption messages, by log offset."""
         self._torn_write: str | None = None
@@ -170,7 +170,7 @@ class MetadataLogTape:
         self._first_at = self._ends_at = 0.0
         self._starts = self._find_start_points(self._files)
         if not self._starts:
-            raise ConfigError(f"{folder}: {_why_unplayable(self._files)}")
+            raise ConfigError(f"{directory}: {_why_unplayable(self._files)}")
         self._start_times = [start.at for start in self._starts]
 
     @property
@@ -191,7 +191,7 @@ class MetadataLogTape:
         notes = [self._corruption[offset] for offset in sorted(self._corruption)]
         if self._torn_write is not None:
             notes.append(self._torn_write)
-        return f"{self._files.folder}: {'; '.join(notes)}" if notes else None
+        return f"{self._files.directory}: {'; '.join(notes)}" if notes else None
 
     @property
     def is_damaged(self) -> bool:
@@ -298,9 +298,9 @@ class MetadataLogTape:
         """Yield the steps that report a loss, and that mark the state as stale until the next chapter."""
         yield (loss := self._record_corruption(offset, at, reason))
         stamp = Stamp(SourceName.METADATA_LOG, at)
-        yield EventsStep(at, [SourceState(stamp, "later changes", "replay", loss.sentence, blocks=True)])
+        yield EventsStep(at, [SourceState(stamp, "later changes", "replay", loss.message, blocks=True)])
         if self._starts[-1].offset <= offset:  # Otherwise, the player adds the gap at the next chapter.
-            yield EventsStep(at, [Gap(stamp, loss.sentence)])
+            yield EventsStep(at, [Gap(stamp, loss.message)])
 
     def _record_corruption(self, offset: int, at: float, reason: str) -> DataLossStep:
         """Record corruption at `offset`, and return the step that reports it."""

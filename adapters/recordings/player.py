@@ -310,11 +310,11 @@ class Player:
                 self._apply_rates(step)
             case DerivedStep():
                 self._apply_derived(step)
-            case HealthStep(pulse=pulse):
-                self.source_health = pulse
+            case HealthStep(source_health=source_health):
+                self.source_health = source_health
                 self._health_at = step.at
-            case DataLossStep(sentence=sentence):
-                self._loss_reason = sentence
+            case DataLossStep(message=message):
+                self._loss_reason = message
         self._flush_timeline()
         self._next = next(self._steps, None)
         if isinstance(step, EventsStep) and isinstance(self._next, DerivedStep) and self._next.at == step.at:
@@ -362,7 +362,7 @@ class Player:
         """Load the rates, connection health, groups, connectors and problems from a chapter's state."""
         self._rates = opening.rates
         self._rates_snapshot = None
-        self.source_health = opening.pulse
+        self.source_health = opening.source_health
         self._health_at = opening.at
         self.shown = opening.shown
         self._report_connectors(opening.at)

@@ -31,10 +31,10 @@ class ReplayedHistory(Generic[K]):
     shown: array[float] = field(default_factory=lambda: array("f"))
 
     @classmethod
-    def from_snapshot(cls, picture: SeriesSnapshot[K]) -> ReplayedHistory[K]:
+    def from_snapshot(cls, snapshot: SeriesSnapshot[K]) -> ReplayedHistory[K]:
         """Create a history that continues from a snapshot and takes ownership of its samples."""
-        newest = picture.tiers[0][-1].values[:] if picture.tiers[0] else array("f")
-        return cls(picture.slots, FrameHistory.from_frames(picture.tiers), newest, picture.shown)
+        newest = snapshot.tiers[0][-1].values[:] if snapshot.tiers[0] else array("f")
+        return cls(snapshot.slots, FrameHistory.from_frames(snapshot.tiers), newest, snapshot.shown)
 
     def set_slots(self, slots: Mapping[K, int]) -> None:
         """Replace the mapping from keys to slots."""

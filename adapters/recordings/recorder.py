@@ -70,7 +70,7 @@ class _ForwardClock:
 class Recorder:
     """A writer that encodes cluster updates as frames and chapters. It is not thread-safe.
 
-    Call `events`, `rates` and `picture` as updates arrive, and `tick` once per second.
+    Call `events`, `rates` and `state` as updates arrive, and `tick` once per second.
     """
 
     def __init__(
@@ -110,14 +110,14 @@ class Recorder:
             self._batch_at = self._clock()
             self._pending.add_events(self._batch_at, events)
 
-    def picture(self, picture: ClusterState) -> None:
+    def on_state(self, state: ClusterState) -> None:
         """Buffer the changes to groups, connectors and problems in a new cluster state.
 
         They get the same timestamp as the events that produced the state.
         """
         at = self._batch_at or self._clock()
         self._batch_at = None
-        delta = self._shown.encode_delta(picture, [] if self._needs_chapter else self._pending.blobs, at)
+        delta = self._shown.encode_delta(state, [] if self._needs_chapter else self._pending.blobs, at)
         if delta and not self._needs_chapter:
             self._pending.add_shown(at, delta)
 
@@ -129,7 +129,7 @@ class Recorder:
             self._pending.add_rates(self._clock(), delta)
         self._rates = view
 
-    def tick(self, pulse: SourceHealth) -> None:
+    def tick(self, source_health: SourceHealth) -> None:
         """Write the buffered steps as a frame, and start a new chapter if one is due.
 
         Call this once per second. Write errors are reported in `progress`. Raises `WrongClusterError` if the file is
@@ -138,10 +138,10 @@ class Recorder:
         now = self._clock()
         try:
             if not self._needs_chapter:
-                self._pending.add_source_health(now, pulse)
+                self._pending.add_source_health(now, source_health)
                 self._write_frame(now)
             if self._is_chapter_due(now):
-                self._begin_chapter(now, pulse)
+                self._begin_chapter(now, source_health)
             self._failed = None
         except OSError as error:
             # The chapter's zlib stream now has a gap, so a new chapter must start.
@@ -170,7 +170,7 @@ class Recorder:
         payload = encode_chapter_state(
             self._name, __version__, reducer.checkpoint(), self._rates, health, self._shown
         )
-        self._file.begin_chapter(now, payload, begins_anew=self._follows_gap)
+        self._file.begin_chapter(now, payload, follows_gap=self._follows_gap)
         self._chapter_at = now
         self._chapters = self._chapters + 1
         self._needs_chapter = self._follows_gap = False

@@ -111,7 +111,7 @@ class Recording:
         chapters = self.index.chapters
         for index in range(first, len(chapters)):
             end = chapters[index + 1].offset if index + 1 < len(chapters) else self.index.end
-            needs_opening = needs_opening or chapters[index].begins_anew
+            needs_opening = needs_opening or chapters[index].follows_gap
             needs_opening = yield from self._chapter_steps(
                 chapters[index], end, in_full_at, needs_opening=needs_opening
             )

@@ -69,14 +69,14 @@ class ReplayFeed:
 
     # Feed interface
 
-    def start(self, on_picture: StateCallback, say: Callable[[str], None] = lambda message: None) -> None:
+    def start(self, on_state: StateCallback, on_notice: Callable[[str], None] = lambda message: None) -> None:
         """Start the playback thread.
 
-        That thread calls `on_picture` with each new cluster state, and `say` with messages about playback
+        That thread calls `on_state` with each new cluster state, and `on_notice` with messages about playback
         commands.
         """
-        self._on_state = on_picture
-        self._notify = say
+        self._on_state = on_state
+        self._notify = on_notice
         self._thread = threading.Thread(target=self._run, name="ktui-replay", daemon=True)
         self._thread.start()
 
@@ -86,7 +86,7 @@ class ReplayFeed:
         if self._thread is not None:
             self._thread.join(limit_s)
 
-    def look_at(self, topics: Collection[str]) -> None:
+    def set_visible_topics(self, topics: Collection[str]) -> None:
         """Do nothing, because all topics have already been recorded."""
 
     def pin(self, topics: Sequence[str]) -> None:
@@ -118,7 +118,7 @@ class ReplayFeed:
         """Return the polling interval that was recorded at the playback time."""
         return self._player.source_health.period_s
 
-    def look_at_groups(self, wanted: GroupInterest) -> None:
+    def set_group_interest(self, wanted: GroupInterest) -> None:
         """Select the topic whose consumer groups are looked up. All recorded group data is already loaded."""
         if wanted.topic != self._selected_topic:
             self._selected_topic = wanted.topic

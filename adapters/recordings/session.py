@@ -36,9 +36,9 @@ class RecordingSession:
     ) -> None:
         """Start listening to the cluster. Clear `chooses_groups` if the caller selects the visible groups itself."""
         self._cluster = cluster
-        self._recorder = Recorder(file, name, cluster.pictures.reducer, cluster.poll.rates.store)
-        cluster.pictures.listen(self._recorder)
-        self._recorder.picture(cluster.pictures.picture)
+        self._recorder = Recorder(file, name, cluster.publisher.reducer, cluster.poll.rates.store)
+        cluster.publisher.listen(self._recorder)
+        self._recorder.on_state(cluster.publisher.state)
         self._pinned: TopicMap | None = None
         self._chooses_groups = chooses_groups
         self._groups = EMPTY_GROUPS
@@ -48,12 +48,12 @@ class RecordingSession:
     @property
     def snapshot(self) -> ClusterSnapshot:
         """Return the latest metadata snapshot."""
-        return self._cluster.pictures.snapshot()
+        return self._cluster.publisher.snapshot()
 
     @property
     def problems(self) -> ProblemsSnapshot:
         """Return the cluster's current problems."""
-        return self._cluster.pictures.picture.problems
+        return self._cluster.publisher.state.problems
 
     @property
     def progress(self) -> RecorderProgress:
@@ -102,12 +102,12 @@ class RecordingSession:
     async def _wait_for_reducer(self) -> None:
         """Wait until the reducer is idle and its updates have been published, in case it runs on another thread."""
         is_free = asyncio.Event()
-        self._cluster.pictures.run_with_reducer(is_free.set)
+        self._cluster.publisher.run_with_reducer(is_free.set)
         await is_free.wait()
 
     def _choose_groups(self) -> None:
         """Update the set of groups that are polled in detail, unless the caller selects them."""
-        state = self._cluster.pictures.picture
+        state = self._cluster.publisher.state
         if not self._chooses_groups or state.groups is self._groups:
             return
         self._groups = state.groups
@@ -139,7 +139,7 @@ class RecordingSession:
 
     def finish(self) -> None:
         """Stop recording, write the buffered steps and close the store. Raises OSError if writing fails."""
-        self._cluster.pictures.remove_listener(self._recorder)
+        self._cluster.publisher.remove_listener(self._recorder)
         self._recorder.close()
 
 
@@ -174,7 +174,7 @@ async def recording_session(
     finally:
         sources.cancel()
         await asyncio.wait([sources], timeout=0.5)
-        cluster.pictures.flush()
+        cluster.publisher.flush()
         with contextlib.suppress(OSError):
             session.finish()
         await cluster.close()

@@ -53,8 +53,8 @@ class RecordingStore(Protocol):
     def free_space(self, at: float) -> int:
         """Delete old data before a new chapter starts, and return the number of bytes freed."""
 
-    def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
-        """Start a chapter by writing a STATE frame. `begins_anew` means that it does not continue the previous one."""
+    def begin_chapter(self, at: float, payload: bytes, *, follows_gap: bool) -> None:
+        """Start a chapter by writing a STATE frame. `follows_gap` means that it does not continue the previous one."""
 
     def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None:
         """Append a STEPS frame to the current chapter."""
@@ -149,13 +149,13 @@ class RecordingFile:
         """
         return self.drop_oldest() if self.is_full else 0
 
-    def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
+    def begin_chapter(self, at: float, payload: bytes, *, follows_gap: bool) -> None:
         """Write the STATE frame on which the following steps build. On OSError, the file is left unchanged."""
         self._stream = zlib.compressobj(COMPRESSION_LEVEL)
         start = self.size
         back = start - self._chapters[-1] if self._chapters else 0
         data = zlib.compress(payload, COMPRESSION_LEVEL if len(payload) < 1 << 20 else 1)
-        self._append(encode_frame(FrameKind.STATE, at, data, back=back, begins_anew=begins_anew))
+        self._append(encode_frame(FrameKind.STATE, at, data, back=back, follows_gap=follows_gap))
         self._chapters.append(start)
         self.chapter_bytes = self.state_bytes = self.size - start
         os.fsync(self._file.fileno())

@@ -169,7 +169,7 @@ class _Read(Protocol):
     @property
     def stopped(self) -> StopReason | None: ...
     @property
-    def sentence(self) -> str | None: ...
+    def message(self) -> str | None: ...
     @property
     def counts(self) -> TailCounts: ...
     @property
@@ -266,7 +266,7 @@ def _ending_gaps(view: _Read, others: Sequence[Gap]) -> list[Gap]:
         if any(gap.kind in causes for gap in others):
             return []
         kind = GapKind.TOPIC_DELETED if stopped is StopReason.DELETED else GapKind.FAILED
-        message = (view.sentence or "reading failed").rstrip(".")
+        message = (view.message or "reading failed").rstrip(".")
         is_capitalized = message[1:2].islower()
         return [Gap(kind, topic, message[0].lower() + message[1:] if is_capitalized else message)]
     if query.is_plain:
@@ -301,7 +301,7 @@ def _partition_gaps(view: _Read) -> Iterator[Gap]:
     unread = tuple(
         place.partition
         for place in selected
-        if not (_is_scanned(place) or place.trouble or place.held_back or place.was_truncated)
+        if not (_is_scanned(place) or place.blocked_reason or place.held_back or place.was_truncated)
     )
     if unread and view.stopped not in (StopReason.DELETED, StopReason.FAILED):
         yield Gap(GapKind.UNREAD, topic, f"the end of {name_partitions(unread)} was not reached", unread)
@@ -355,8 +355,8 @@ def _unavailable_gaps(view: _Read, selected: Sequence[PartitionPosition]) -> Ite
     """Yield one gap for each error that currently keeps partitions from being read."""
     by_cause: dict[str, list[int]] = {}
     for place in selected:
-        if place.trouble and (view.spec.follows or not _is_scanned(place)):
-            by_cause.setdefault(place.trouble.rstrip("."), []).append(place.partition)
+        if place.blocked_reason and (view.spec.follows or not _is_scanned(place)):
+            by_cause.setdefault(place.blocked_reason.rstrip("."), []).append(place.partition)
     verb = "cannot be read" if view.stopped is None else "could not be read to the end"
     for cause, partitions in by_cause.items():
         reason = f"{name_partitions(partitions)} {verb}: {cause}"
@@ -432,4 +432,4 @@ def _is_scanned(place: PartitionPosition) -> bool:
 
 
 def _was_never_read(place: PartitionPosition) -> bool:
-    return place.trouble is not None and not _is_scanned(place) and place.position == place.start
+    return place.blocked_reason is not None and not _is_scanned(place) and place.position == place.start

@@ -148,7 +148,7 @@ class TailSnapshot:
     """
     stopped: StopReason | None = None
     """The reason that the tail ended, or None while it is running."""
-    sentence: str | None = None
+    message: str | None = None
     """A user-facing message that explains why the tail ended."""
     filter_revision: int = 0
     """A counter that increases whenever a new filter or start position rebuilds the window."""
@@ -178,8 +178,8 @@ class TailSnapshot:
 
     def with_conclusions(self) -> TailSnapshot:
         """Return a copy with the fields that follow from the account: `is_read_through` and the final sentence."""
-        message = self.account.conclusion if self.stopped is StopReason.END else self.sentence
-        return replace(self, is_read_through=self.account.is_read_through, sentence=message)
+        message = self.account.conclusion if self.stopped is StopReason.END else self.message
+        return replace(self, is_read_through=self.account.is_read_through, message=message)
 
     @property
     def why_incomplete(self) -> str | None:

@@ -34,7 +34,7 @@ class StopReason(StrEnum):
     DELETED = "deleted"
     """The topic was deleted or recreated."""
     FAILED = "failed"
-    """The tail cannot continue. `TailSnapshot.sentence` gives the reason."""
+    """The tail cannot continue. `TailSnapshot.message` gives the reason."""
 
 
 class Bottleneck(StrEnum):
@@ -115,7 +115,7 @@ class PartitionPosition:
     """False if the filter or the spec's partitioner excludes this partition."""
     broker: int | None = None
     """The broker being fetched from (the leader or a follower in our rack), or None if none is available."""
-    trouble: str | None = None
+    blocked_reason: str | None = None
     """A sentence that explains why the partition cannot currently be read."""
     is_scanned: bool = True
     """False until every record that existed at the start has been examined."""

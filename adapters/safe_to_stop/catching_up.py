@@ -33,16 +33,16 @@ class ReplicaGaps:
     at: float
     """The `time.monotonic()` value at which the sizes were read."""
     bytes: Mapping[_Replica, int]
-    untold: frozenset[_Replica] = frozenset()
+    unreported: frozenset[_Replica] = frozenset()
     """The awaited replicas whose gap is unknown because a size was not reported."""
 
 
 async def measure_replica_gaps(
-    pool: BrokerPool, snapshot: ClusterSnapshot, judgement: StopAssessment, timeout_s: float
+    pool: BrokerPool, snapshot: ClusterSnapshot, assessment: StopAssessment, timeout_s: float
 ) -> ReplicaGaps:
     """Query log sizes and return how far each replica that blocks a stop trails its leader."""
     client = KafkaClient(pool, timeout_s=timeout_s)
-    leaders = await asyncio.to_thread(dict, _awaited_replicas(snapshot, judgement))
+    leaders = await asyncio.to_thread(dict, _awaited_replicas(snapshot, assessment))
     wanted: dict[int, dict[str, list[int]]] = {}
     for (topic, index, broker), leader in leaders.items():
         for holder in (broker, leader) if leader >= 0 else ():
@@ -112,7 +112,7 @@ def _estimate_wait_s(reason: UnsafeReason, before: ReplicaGaps, now: ReplicaGaps
     times = []
     for broker in reason.waits_for:
         replicas = [(topic, index, broker) for topic, index in partitions]
-        if not now.untold.isdisjoint(replicas):
+        if not now.unreported.isdisjoint(replicas):
             return None
         if measured := [replica for replica in replicas if replica in now.bytes]:
             remaining = sum(now.bytes[replica] for replica in measured)

@@ -26,13 +26,13 @@ EligibleReplicas: TypeAlias = Mapping[tuple[str, int], frozenset[int]]
 
 
 async def fetch_eligible_replicas(
-    pool: BrokerPool, judgement: StopAssessment, timeout_s: float
+    pool: BrokerPool, assessment: StopAssessment, timeout_s: float
 ) -> EligibleReplicas:
     """Fetch the eligible leader replicas for topics that a stop would take offline, skipping failed requests."""
     names = sorted(
         {
             topic
-            for verdict in judgement.verdicts
+            for verdict in assessment.verdicts
             for reason in verdict.blocks
             if reason.kind is ReasonKind.OFFLINE and not reason.is_unavoidable
             for topic, _ in reason.by_topic

@@ -39,15 +39,15 @@ def assess_stop(
     snapshot: ClusterSnapshot,
     nodes: Collection[int] | None = None,
     *,
-    answering: Collection[int] | None = None,
+    responding: Collection[int] | None = None,
     margin: int = 0,
     evidence: ProbeResults | None = None,
     limits: ProblemLimits = NO_LIMITS,
 ) -> StopAssessment:
     """Assess whether these nodes may be stopped together or, if `nodes` is None, whether each may be stopped alone.
 
-    `answering` are the brokers that respond now. `margin` is the number of in-sync replicas to keep above min
-    ISR, where a topic has enough. `limits` names the topics whose outage is accepted. Without `answering` and
+    `responding` are the brokers that respond now. `margin` is the number of in-sync replicas to keep above min
+    ISR, where a topic has enough. `limits` names the topics whose outage is accepted. Without `responding` and
     `evidence`, the result is a preview from the snapshot: its blocks are real, but a yes must be confirmed by a
     `StopCheck` before it is shown.
     """
@@ -64,7 +64,7 @@ def assess_stop(
     # During a controller election, no node reports who the controllers are.
     unknown_blocks = (controllers.general or CONTROLLERS_UNKNOWN,)
     verdicts += [StopVerdict(node, NodeRole.CONTROLLER, unknown_blocks) for node in requested - known]
-    verdicts += _assess_running_nodes(snapshot, controllers, stop_of, answering, margin, evidence, limits)
+    verdicts += _assess_running_nodes(snapshot, controllers, stop_of, responding, margin, evidence, limits)
     verdicts.sort(key=lambda verdict: (verdict.role is NodeRole.CONTROLLER, verdict.id))
     return StopAssessment(tuple(verdicts), nodes is not None)
 

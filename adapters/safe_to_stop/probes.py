@@ -72,14 +72,14 @@ class StopProbes:
         self._listing_result = unverified_blocks(MissingEvidence.TOPICS)
 
     async def collect(
-        self, snapshot: ClusterSnapshot, answering: frozenset[int], visible: Collection[str]
+        self, snapshot: ClusterSnapshot, responding: frozenset[int], visible: Collection[str]
     ) -> ProbeResults:
         """Probe for hidden topics and, where it is used, for ZooKeeper's health.
 
-        `answering` are the brokers to query, and `visible` the topics that their Metadata responses named.
+        `responding` are the brokers to query, and `visible` the topics that their Metadata responses named.
         """
         async with self._lock:
-            topics = await self.check_topics(answering, visible)
+            topics = await self.check_topics(responding, visible)
             if not uses_zookeeper(snapshot):
                 return ProbeResults(topics, unverified_blocks(MissingEvidence.ZOOKEEPER))
             if outdated := _check_config_age(snapshot):
@@ -87,7 +87,7 @@ class StopProbes:
             if self._zookeeper is not None:
                 return ProbeResults(topics, await self._check_session(self._zookeeper))
             try:
-                broker, is_migrating = await self._zookeeper_mode_broker(snapshot, answering)
+                broker, is_migrating = await self._zookeeper_mode_broker(snapshot, responding)
             except AdapterError as error:
                 return ProbeResults(
                     topics, unverified_blocks(MissingEvidence.ZOOKEEPER, f"{error}; {_USE_ZOOKEEPER}")

@@ -145,7 +145,7 @@ class RestartAdvice(StrEnum):
     LOOKING = "looking"
     WAIT = "wait"
     """Wait for the nodes that are down, are catching up or have not regained their leaderships."""
-    TROUBLE = "trouble"
+    PROBLEM = "trouble"
     """Stop no node, because something unrelated to the restarts has failed."""
     DONE = "done"
 
@@ -155,14 +155,14 @@ class RollingRestart:
     """The immutable state of a rolling restart: each node's progress, and any new problems in the cluster."""
 
     turns: Mapping[int, NodeRestart] = field(default_factory=dict)
-    troubles: frozenset[str] = frozenset()
+    problem_keys: frozenset[str] = frozenset()
     """The keys of the problems that appeared during the rolling restart and that no restart explains."""
     known: frozenset[str] | None = None
     """The keys of the problems that existed beforehand, or None before the first observation."""
     began_at: float = 0.0
     is_over: bool = False
     """Whether all nodes have finished. The next broker that goes down then starts a new rolling restart."""
-    asked_about: int | None = None
+    selected: int | None = None
     """The node that the user wants to stop. It goes first, unless it is the active controller."""
 
     def advance(
@@ -178,7 +178,9 @@ class RollingRestart:
         # A restart can mask an existing problem, which must not count as new when it reappears.
         is_hidden = any(turn.stage in _IN_PROGRESS_STAGES for turn in (*self.turns.values(), *turns.values()))
         known = self.known if is_hidden else self.known & frozenset(wrong)
-        updated = replace(self, turns=turns, troubles=frozenset(wrong) - known, known=known, is_over=False)
+        updated = replace(
+            self, turns=turns, problem_keys=frozenset(wrong) - known, known=known, is_over=False
+        )
         if self.is_over and any(map(_is_restarted_broker, updated.waits_for)):
             requeued = {
                 turn.node.id: NodeRestart(turn.node, RestartStage.TO_GO, now)
@@ -239,7 +241,7 @@ class RollingRestart:
         """
         pending = self.in_stages(RestartStage.TO_GO)
         candidates = [turn for turn in pending if not turn.node.is_active] or pending
-        candidates = sorted(candidates, key=lambda turn: turn.node.id != self.asked_about)
+        candidates = sorted(candidates, key=lambda turn: turn.node.id != self.selected)
         return next((turn for turn in candidates if turn.node.may_stop), next(iter(candidates), None))
 
     def should_hold(self, nodes: Collection[int]) -> bool:
@@ -252,13 +254,13 @@ class RollingRestart:
             for turn in self.waits_for
             if turn.stage is not RestartStage.AWAY or turn.node.id not in nodes
         )
-        return self.advice in (RestartAdvice.TROUBLE, RestartAdvice.NOT_YET) or any(others)
+        return self.advice in (RestartAdvice.PROBLEM, RestartAdvice.NOT_YET) or any(others)
 
     @property
     def advice(self) -> RestartAdvice:
         """Return the step that the operator should take next."""
-        if self.troubles:
-            return RestartAdvice.TROUBLE
+        if self.problem_keys:
+            return RestartAdvice.PROBLEM
         if self.waits_for:
             return RestartAdvice.WAIT
         if self.next is None:

@@ -179,7 +179,7 @@ class StopCheck:
             assess_stop,
             snapshot,
             self._nodes,
-            answering=responding,
+            responding=responding,
             margin=self._margin,
             evidence=evidence,
             limits=self._limits,

@@ -120,7 +120,7 @@ class StopEffectsCache(dict[tuple[int, int], StopEffects]):
     def __init__(
         self,
         stop_of: Mapping[int, frozenset[int]],
-        answering: frozenset[int],
+        responding: frozenset[int],
         margin: int,
         min_isr: int | None,
         is_strict: bool,
@@ -128,7 +128,7 @@ class StopEffectsCache(dict[tuple[int, int], StopEffects]):
         """Create the cache. `stop_of` maps each assessed broker to all brokers that stop with it, including itself."""
         super().__init__()
         self._stop_of = stop_of
-        self._responsive = answering
+        self._responsive = responding
         self._margin = margin
         self._min_isr = min_isr
         self._is_strict = is_strict
@@ -168,10 +168,12 @@ _MOVING: Final = PartitionHarm(ReasonKind.MOVING)
 class StopSurvey:
     """An accumulator of the harm that stopping each assessed broker would do to the cluster's partitions."""
 
-    def __init__(self, stop_of: Mapping[int, frozenset[int]], answering: frozenset[int], margin: int) -> None:
+    def __init__(
+        self, stop_of: Mapping[int, frozenset[int]], responding: frozenset[int], margin: int
+    ) -> None:
         """Create an empty survey. The arguments are passed on to `StopEffectsCache`."""
         self._stop_of: Final = stop_of
-        self._responsive: Final = answering
+        self._responsive: Final = responding
         self._margin: Final = margin
         self._caches: Final[dict[tuple[int | None, bool], StopEffectsCache]] = {}
         self._counts: Final[Counter[StopEffects]] = Counter()

@@ -16,14 +16,14 @@ from ktui.adapters.common.state_directory import (
     default_state_directory,
 )
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.listeners import DIRECTORY as SECURITY_FOLDER
+from ktui.adapters.sandbox.listeners import DIRECTORY as SECURITY_DIRECTORY
 from ktui.adapters.sandbox.listeners import LISTENERS
 from ktui.adapters.sandbox.releases import has_dynamic_quorum, resolve_version
 from ktui.adapters.sandbox.spec import HOST, MAX_NODES, Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import FIRST_CONTROLLER, STATE_FILE, Node, SandboxState
 
 LOCK_FILE: Final = ".lock"
-_SUBDIRECTORIES: Final = ("data", "logs", "config", "tmp", SECURITY_FOLDER)
+_SUBDIRECTORIES: Final = ("data", "logs", "config", "tmp", SECURITY_DIRECTORY)
 
 
 def default_data_dir(mode: SandboxMode) -> Path:

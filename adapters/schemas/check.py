@@ -202,9 +202,11 @@ def _describe_field_changes(old: SchemaVersion, new: SchemaVersion) -> str | Non
     except ConfigError:
         return None
     if len(changes) < 2:
-        return changes[0].sentence if changes else None
+        return changes[0].description if changes else None
     more = f"; or {len(changes) - _MAX_LISTED_CHANGES} more" if len(changes) > _MAX_LISTED_CHANGES else ""
-    return f"possible causes: {'; '.join(change.sentence for change in changes[:_MAX_LISTED_CHANGES])}{more}"
+    return (
+        f"possible causes: {'; '.join(change.description for change in changes[:_MAX_LISTED_CHANGES])}{more}"
+    )
 
 
 def _raw_reason(verdict: SchemaVerdict) -> str:

@@ -33,7 +33,7 @@ class FieldChange:
         return f"~ {self.path}: {self.old} → {self.new}"
 
     @property
-    def sentence(self) -> str:
+    def description(self) -> str:
         """Return the change as a phrase, such as `amount changed from long to int`."""
         if self.old is None or self.new is None:
             return f"{self.path} was {'added' if self.old is None else 'removed'}"

@@ -104,7 +104,7 @@ class SubjectCache:
         self._visible = ShownSubjects()
         self._tasks: set[asyncio.Task[None]] = set()
 
-    def set_visible(self, wish: ShownSubjects) -> None:
+    def set_visible(self, visible: ShownSubjects) -> None:
         """Set the visible subjects, replacing the previous ones, and fetch any data that is missing or stale."""
         now = self._clock()
         if self._names_requested_at is None or now - self._names_requested_at >= (
@@ -112,7 +112,7 @@ class SubjectCache:
         ):
             self._names_requested_at = now
             self._start_task(self._fetch_names())
-        self._visible = wish
+        self._visible = visible
         self._start_due_requests()
 
     def invalidate(self) -> None:

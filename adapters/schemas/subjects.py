@@ -59,8 +59,8 @@ class RegistryStatusError(RegistryRequestError):
 class NotInRegistryError(RequestError):
     """Raised when the registry does not have the requested subject, version or schema."""
 
-    def __init__(self, sentence: str) -> None:
-        super().__init__(404, "NOT_IN_REGISTRY", sentence)
+    def __init__(self, message: str) -> None:
+        super().__init__(404, "NOT_IN_REGISTRY", message)
 
 
 class SubjectVersion(NamedTuple):
@@ -482,7 +482,7 @@ async def call_registry(ask: Callable[[], T]) -> T:
     if isinstance(outcome, RegistryNotFoundError):
         raise NotInRegistryError(str(outcome))
     if isinstance(outcome, RegistryResponseLostError) and outcome.status is not None:
-        detail = f" ({outcome.said})" if outcome.said else ""
+        detail = f" ({outcome.server_message})" if outcome.server_message else ""
         raise UnknownOutcomeError(
             f"The registry returned HTTP {outcome.status} and did not confirm the change{detail}."
         )
@@ -490,7 +490,7 @@ async def call_registry(ask: Callable[[], T]) -> T:
         raise ConnectionLostError(str(outcome))
     if isinstance(outcome, RegistryError):
         kind = RegistryStatusError if isinstance(outcome, RegistryRejectedError) else RegistryRequestError
-        raise kind(f"{outcome}: {outcome.said}" if outcome.said else str(outcome))
+        raise kind(f"{outcome}: {outcome.server_message}" if outcome.server_message else str(outcome))
     if isinstance(outcome, Exception):
         raise outcome
     return outcome

@@ -85,7 +85,7 @@ def unfinished(group: EventGroup) -> EventGroup:
 class TimelineSnapshot:
     """An immutable snapshot of the retained event groups, which is replaced whenever a group changes."""
 
-    stories: tuple[EventGroup, ...] = ()
+    groups: tuple[EventGroup, ...] = ()
     """The event groups, oldest first."""
     kept: int = 0
     """The number of retained entries."""
@@ -95,7 +95,7 @@ class TimelineSnapshot:
     """The time from which the timeline is complete, or None before the first load."""
 
     def __iter__(self) -> Iterator[EventGroup]:
-        return iter(self.stories)
+        return iter(self.groups)
 
 
 EMPTY_TIMELINE = TimelineSnapshot()

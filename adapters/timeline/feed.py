@@ -132,15 +132,15 @@ class TimelineFeed(ReducerObserver):
         self.brokers(event.stamp, mode, is_fresh=False)
 
     def settings(
-        self, stamp: Stamp, before: Mapping[str, TopicSettings], told: Mapping[str, TopicSettings]
+        self, stamp: Stamp, before: Mapping[str, TopicSettings], reported: Mapping[str, TopicSettings]
     ) -> None:
-        """Forward polled topic settings (`told`), unless a better source already reports config changes."""
+        """Forward polled topic settings (`reported`), unless a better source already reports config changes."""
         notes = (fault for fault in self.held.faults.values() if fault.kind is FailureKind.NOT_REFRESHED)
         if any(stamp.seen_at - note.since > REFRESH_INTERVAL_S for note in notes):
             return  # A difference from saved values may be days old.
         owner = self.held.topics_owner(self.held.loaded)
         if owner is not None and owner not in self._config_sources:
-            for name, settings in told.items():
+            for name, settings in reported.items():
                 self.timeline.settings_changed(stamp, name, before.get(name), settings)
 
     def identity(self, stamp: Stamp, before: ClusterSnapshot, after: ClusterSnapshot) -> None:

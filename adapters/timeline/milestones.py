@@ -50,15 +50,15 @@ _CACHE: Final[WeakKeyDictionary[EventGroup, tuple[Milestone, ...]]] = WeakKeyDic
 def with_milestones(timeline: TimelineSnapshot) -> Sequence[EventGroup]:
     """Return the timeline's groups, oldest first, with each milestone inserted where it was reported."""
     found: list[Milestone] = []
-    for group in timeline.stories:
+    for group in timeline.groups:
         if (broker := group.broker) is not None and len(group.parts) > 1:
             if group not in _CACHE:
                 _CACHE[group] = tuple(_milestones(group, broker))
             found += _CACHE[group]
     return (
-        tuple(merge(timeline.stories, sorted(found, key=_sequence), key=_sequence))
+        tuple(merge(timeline.groups, sorted(found, key=_sequence), key=_sequence))
         if found
-        else timeline.stories
+        else timeline.groups
     )
 
 

@@ -63,7 +63,7 @@ def _transaction_problem(transaction: PartitionTransaction, now: float) -> Probl
     ):
         kind = ProblemKind.LATE_TRANSACTION
         severity = Severity.AMBER
-        step = SuggestedAction.LOOK
+        step = SuggestedAction.INVESTIGATE
         reason = transaction.verdict.reason or _COMPLETING_REASON
     else:
         return None
@@ -97,6 +97,6 @@ def _with_overflow(problems: Sequence[Problem]) -> list[Problem]:
             effect = ProblemImpact(count=len(rest), held_back=sum(p.effect.held_back or 0 for p in rest))
             about = ProblemSubject(place="*")
             listed.append(
-                replace(rest[0], about=about, effect=effect, next=SuggestedAction.LOOK, reason=None)
+                replace(rest[0], about=about, effect=effect, next=SuggestedAction.INVESTIGATE, reason=None)
             )
     return listed

@@ -21,10 +21,10 @@ take long.
 class CredentialsRejectedError(Exception):
     """Raised by an attempt to signal that the server rejected the username and password."""
 
-    def __init__(self, told: Callable[[], Exception]) -> None:
-        """Store `told`, a factory that creates a new exception for each caller with the same credentials."""
+    def __init__(self, make_error: Callable[[], Exception]) -> None:
+        """Store `make_error`, a factory that creates a new exception for each caller with the same credentials."""
         super().__init__()
-        self.told = told
+        self.make_error = make_error
 
 
 class LoginGate:
@@ -52,7 +52,7 @@ class LoginGate:
         is_first = self._first_attempt_lock.acquire(timeout=0 if self._is_proven else _FIRST_ATTEMPT_WAIT_S)
         try:
             if self._refusal is not None and self.tries.wait_s:
-                raise self._refusal.told()
+                raise self._refusal.make_error()
             return self._run_attempt(attempt)
         finally:
             if is_first:
@@ -74,7 +74,7 @@ class LoginGate:
             self._is_proven = False
             self._refusal = refusal
             self.tries.record_rejection()
-            raise refusal.told() from None
+            raise refusal.make_error() from None
         self._is_proven = True
         self.tries.record_success()
         return result

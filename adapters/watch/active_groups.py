@@ -36,10 +36,10 @@ class ActiveGroups:
         self._saved_at = -inf
         self._saved_revision = self.ledger.revision
 
-    async def run(self, picture: Callable[[], ClusterState]) -> None:
+    async def run(self, state: Callable[[], ClusterState]) -> None:
         """Save the ledger whenever that is due, until cancelled."""
         while True:
-            newest = picture()
+            newest = state()
             now = time.time()
             if self._is_due(now):
                 self._follow(newest.groups, newest.snapshot, now)
@@ -50,7 +50,11 @@ class ActiveGroups:
         """Update the ledger from a snapshot, for callers whose poller does not share it."""
         live = (each for each in view.details.values() if each.seen is not None and each.seen.is_live)
         self.ledger.remember(
-            {each.name: LastActive(each.manned_at, each.assigned_topics) for each in live if each.manned_at}
+            {
+                each.name: LastActive(each.last_member_at, each.assigned_topics)
+                for each in live
+                if each.last_member_at
+            }
         )
         self.ledger.drop_deleted(view, Availability(snapshot).is_offline, now)
 

@@ -23,7 +23,7 @@ MAX_PERIODS: Final = 2_000
 class HealthState(StrEnum):
     """The overall health of a cluster during a period."""
 
-    WELL = "well"
+    HEALTHY = "well"
     PARTLY_KNOWN = "partly known"
     """No problem was found, but some parts of the cluster could not be checked."""
     AMBER = "amber"
@@ -52,11 +52,11 @@ class HealthHistory:
     A gap between two periods means that no watcher was running. The first period may have begun weeks ago.
     """
 
-    stretches: tuple[HealthPeriod, ...] = ()
+    periods: tuple[HealthPeriod, ...] = ()
 
     def current(self, now: float) -> HealthPeriod | None:
         """Return the ongoing period, or None if no watcher is running."""
-        last = self.stretches[-1] if self.stretches else None
+        last = self.periods[-1] if self.periods else None
         return last if last is not None and now - last.until <= MAX_GAP_S else None
 
     def with_observation(
@@ -65,13 +65,13 @@ class HealthHistory:
         """Return the history extended to `now` with the current state, without periods that ended over a day ago."""
         retained = [
             period
-            for period in self.stretches[-MAX_PERIODS:]
+            for period in self.periods[-MAX_PERIODS:]
             if now - DAY_S < period.until and period.since <= now
         ]
         last = retained[-1] if retained and now - retained[-1].until <= MAX_GAP_S else None
         if (
             last
-            and (last.state, state) == (HealthState.PARTLY_KNOWN, HealthState.WELL)
+            and (last.state, state) == (HealthState.PARTLY_KNOWN, HealthState.HEALTHY)
             and now - last.since <= MAX_GAP_S
         ):
             # The first responses, or those for a new group, were briefly missing. That is too short to count as a
@@ -89,7 +89,7 @@ class HealthHistory:
 
     def document(self) -> object:
         """Return the history as a JSON-serializable value."""
-        return {"stretches": [_serialize_period(period) for period in self.stretches]}
+        return {"stretches": [_serialize_period(period) for period in self.periods]}
 
 
 def read_health_history(profile: str, state_directory: Path | None = None) -> HealthHistory:

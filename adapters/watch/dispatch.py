@@ -23,7 +23,7 @@ ReceiverLoaders: TypeAlias = Mapping[str, Callable[[], Receiver]]
 class AlertDispatcher:
     """A dispatcher that loads the alert receivers of one cluster and runs a sender for each.
 
-    `keep` saves delivery receipts and `say` prints a status message. Both are passed to each sender.
+    `keep` saves delivery receipts and `log` prints a status message. Both are passed to each sender.
     """
 
     def __init__(
@@ -32,12 +32,12 @@ class AlertDispatcher:
         loaders: ReceiverLoaders,
         book: AlertTracker,
         keep: Callable[[], None],
-        say: Callable[[str], None],
+        log: Callable[[str], None],
     ) -> None:
         self._tracker = book
         self._save_receipts = keep
-        self._log = say
-        self._senders = {receiver.id: AlertSender(receiver, book, keep, say) for receiver in receivers}
+        self._log = log
+        self._senders = {receiver.id: AlertSender(receiver, book, keep, log) for receiver in receivers}
         self._unloaded = dict(loaders)
         self._reloads = {setting: asyncio.Event() for setting in loaders}
         self.errors: dict[str, ConfigError] = {}

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.alerts.model import Sighting
+from ktui.adapters.alerts.model import Observation
 from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.adapters.watch.state_store import WatchStateStore
 
@@ -43,7 +43,7 @@ class ReplacementDetector:
             self._is_saved = self._store.write(FILE, _serialize(self._identity))
         return message
 
-    def sighting(self, now: float) -> Sighting | None:
+    def observation(self, now: float) -> Observation | None:
         """Return the critical sighting for a recent change, or None if there was none."""
         identity = self._identity
         if identity is None or identity.previous_id is None or abs(now - identity.changed_at) >= ALERT_S:
@@ -54,7 +54,7 @@ class ReplacementDetector:
             "next": "check whether the brokers lost their data directories, or the addresses lead to another cluster",
         }
         kind = str(ProblemKind.CLUSTER_MISMATCH)
-        return Sighting(KEY, KEY, kind, Severity.RED, 0.0, annotations, since=identity.changed_at)
+        return Observation(KEY, KEY, kind, Severity.RED, 0.0, annotations, since=identity.changed_at)
 
 
 def _describe(identity: _Identity) -> str:

@@ -36,10 +36,10 @@ class WatchStateStore:
     Any process may read it. A writer must call `claim` first.
     """
 
-    def __init__(self, cluster: str, state_folder: Path | None = None) -> None:
+    def __init__(self, cluster: str, state_directory: Path | None = None) -> None:
         self._cluster = cluster
         name = re.sub(r"^\.", "%2E", quote(cluster, safe=":", errors="replace"))[:_MAX_NAME_LENGTH]
-        self.directory = (state_folder or default_state_directory()) / "watch" / name
+        self.directory = (state_directory or default_state_directory()) / "watch" / name
         self._failures: dict[str, str] = {}
 
     @property

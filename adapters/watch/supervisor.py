@@ -72,9 +72,9 @@ class ClusterSupervisor:
         """Set after the first attempt to load the settings."""
 
     @property
-    def picture(self) -> ClusterState:
+    def state(self) -> ClusterState:
         """Return the latest cluster state, or an empty one while there is no connection."""
-        return _EMPTY_STATE if self._cluster is None else self._cluster.pictures.picture
+        return _EMPTY_STATE if self._cluster is None else self._cluster.publisher.state
 
     @property
     def hidden_topics(self) -> set[str]:
@@ -113,7 +113,7 @@ class ClusterSupervisor:
     def unavailable_reason(self) -> str | None:
         """Return the reason why there is no current cluster state, or None if the state is current."""
         cluster = self._cluster
-        state = self.picture
+        state = self.state
         if (access_error := self.access_error) is not None or cluster is None:
             return access_error or NO_RESPONSE_YET
         if LATEST_CHANGES in state.problems.not_known:

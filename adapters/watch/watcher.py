@@ -16,7 +16,7 @@ from typing import Final
 from ktui.adapters.alerts import causes
 from ktui.adapters.alerts.causes import NO_RESPONSE_YET
 from ktui.adapters.alerts.lasting_lag import is_still_lagging
-from ktui.adapters.alerts.model import BLIND, Alert, Sighting
+from ktui.adapters.alerts.model import BLIND, Alert, Observation
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.alerts.tracker import AlertTracker, parse_receipt
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -114,7 +114,7 @@ def _sum_by_name(counts: Sequence[tuple[str, int]]) -> Mapping[str, int]:
     return {name: sum(count for other, count in counts if other == name) for name, _ in counts}
 
 
-def _rests_on_old_data(observation: Sighting, state: ClusterState) -> bool:
+def _rests_on_old_data(observation: Observation, state: ClusterState) -> bool:
     """Return whether a group's problem is listed only as it was last seen, so that its pending period must pause."""
     is_about_group = observation.kind in LAG_KINDS or observation.kind == ProblemKind.GROUP_LOSING_RECORDS
     return (
@@ -130,7 +130,7 @@ class WatchConfig:
     open_target: Callable[[], ConnectionConfig]
     receivers: Sequence[Receiver]
     annotate: causes.Annotate
-    say: Callable[[str], None]
+    log: Callable[[str], None]
     """A callback for status messages about the watcher itself."""
     on_alert: Callable[[Alert], None]
     each_partition: bool = False
@@ -162,17 +162,17 @@ class ClusterWatcher:
         self._history_saved_at = -inf
         self._active_groups = ActiveGroups(store)
         self._replacement = ReplacementDetector(store)
-        self.sight = ClusterSupervisor(
+        self.supervisor = ClusterSupervisor(
             orders.open_target, store, self._run_companion_tasks, with_rates=orders.recording is not None
         )
         self.dispatch = AlertDispatcher(
-            orders.receivers, orders.receiver_loaders, self._tracker, self._save_receipts, orders.say
+            orders.receivers, orders.receiver_loaders, self._tracker, self._save_receipts, orders.log
         )
         self._exporter: MetricsExporter | None = None
         self._health = WatcherHealth()
-        self._cached_observations: tuple[ProblemsSnapshot | None, list[Sighting]] = (None, [])
+        self._cached_observations: tuple[ProblemsSnapshot | None, list[Observation]] = (None, [])
         self._unavailable_at = time.monotonic()
-        self._reported: dict[str, str | None] = {"sight": NO_RESPONSE_YET}
+        self._reported: dict[str, str | None] = {"connection": NO_RESPONSE_YET}
 
     def page(self) -> CompressedPage:
         """Return the current metrics page. This is safe to call from any thread.
@@ -190,7 +190,7 @@ class ClusterWatcher:
     async def run(self) -> None:
         """Run the supervisor and the alert dispatcher, and evaluate the cluster every second until cancelled."""
         async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(self.sight.run())
+            tasks.create_task(self.supervisor.run())
             tasks.create_task(self.dispatch.run())
             clock = SleepDetector()
             while True:
@@ -206,25 +206,25 @@ class ClusterWatcher:
             each_partition=self.orders.each_partition,
             interval_s=self.orders.interval_s,
             is_alone=self.orders.is_alone,
-            log=self.orders.say,
+            log=self.orders.log,
         )
         cluster.groups.use_ledger(self._active_groups.ledger)
         async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(self._active_groups.run(lambda: cluster.pictures.picture))
-            tasks.create_task(supervise_watch("metrics", self._exporter.run, cluster.pictures))
+            tasks.create_task(self._active_groups.run(lambda: cluster.publisher.state))
+            tasks.create_task(supervise_watch("metrics", self._exporter.run, cluster.publisher))
             if (recording := self.orders.recording) is not None:
                 tasks.create_task(
-                    supervise_watch("recording", partial(recording.run, cluster), cluster.pictures)
+                    supervise_watch("recording", partial(recording.run, cluster), cluster.publisher)
                 )
 
     def tick(self, now: float) -> None:
         """Evaluate the latest cluster state once, and update the alerts, health history and health metrics."""
-        state = self.sight.picture
-        unavailable_reason = self.sight.unavailable_reason
+        state = self.supervisor.state
+        unavailable_reason = self.supervisor.unavailable_reason
         if unavailable_reason is not None:
             self._unavailable_at = time.monotonic()
         watched_s = time.monotonic() - self._unavailable_at
-        sightings = [
+        observations = [
             *self._current_observations(state, unavailable_reason),
             *self._check_replacement(state, now),
         ]
@@ -237,12 +237,12 @@ class ClusterWatcher:
                 and f"{kind}:{subject}" not in state.problems.by_key
             ):
                 return False
-            hidden = self.sight.hidden_topics
+            hidden = self.supervisor.hidden_topics
             return unavailable_reason is None and causes.is_confirmed_recovered(
                 kind, subject, state, watched_s, hidden
             )
 
-        changed_alerts = [*self._resolve_ignored(now), *self._tracker.update(sightings, is_recovered, now)]
+        changed_alerts = [*self._resolve_ignored(now), *self._tracker.update(observations, is_recovered, now)]
         self._tracker.prune_delivered(self.dispatch.receiver_ids, now)
         self._save_alerts()
         for alert in changed_alerts:
@@ -250,44 +250,44 @@ class ClusterWatcher:
         if changed_alerts:
             self.dispatch.wake()
         if unavailable_reason is not NO_RESPONSE_YET:
-            self._update_history(sightings, now, is_unreadable=unavailable_reason is not None)
+            self._update_history(observations, now, is_unreadable=unavailable_reason is not None)
         self._update_health(state, unavailable_reason, now)
 
-    def _check_replacement(self, state: ClusterState, now: float) -> Iterator[Sighting]:
+    def _check_replacement(self, state: ClusterState, now: float) -> Iterator[Observation]:
         """Report a change of the cluster ID, and yield its sighting while it is recent."""
         if (message := self._replacement.update(state.snapshot.cluster_id, now)) is not None:
-            self.orders.say(message)
-        sighting = self._replacement.sighting(now)
-        limits = self.sight.limits
-        if sighting is not None and not (
-            limits.ignores_key(sighting.kind) or limits.ignores_key(sighting.key)
+            self.orders.log(message)
+        observation = self._replacement.observation(now)
+        limits = self.supervisor.limits
+        if observation is not None and not (
+            limits.ignores_key(observation.kind) or limits.ignores_key(observation.key)
         ):
-            yield sighting
+            yield observation
 
     def _resolve_ignored(self, now: float) -> list[Alert]:
         """Resolve the alerts that fired before their problem was added to `ignore`."""
         before = self._limits
-        self._limits = self.sight.limits
+        self._limits = self.supervisor.limits
         return [] if before == self._limits else self._tracker.resolve_ignored(self._limits.ignores_key, now)
 
     def _current_observations(
         self, state: ClusterState, unavailable_reason: str | None
-    ) -> Iterator[Sighting]:
+    ) -> Iterator[Observation]:
         """Yield the conditions to alert on: the cluster's problems, and any gaps in the watcher's view of it."""
         if self._cached_observations[0] is not state.problems:
             self._cached_observations = (
                 state.problems,
-                list(causes.problem_sightings(state, self.orders.annotate)),
+                list(causes.problem_observations(state, self.orders.annotate)),
             )
-        has_access_error = self.sight.access_error is not None
+        has_access_error = self.supervisor.access_error is not None
         if not has_access_error:
             yield from (each for each in self._cached_observations[1] if not _rests_on_old_data(each, state))
         if unavailable_reason is None:
-            gaps = list(causes.partly_blind_sightings(state))
+            gaps = list(causes.partly_blind_observations(state))
         else:
             is_explained = not has_access_error and bool(state.problems.of(*_UNREACHABLE_KINDS))
-            gaps = [replace(causes.blind_sighting(unavailable_reason), is_explained=is_explained)]
-        limits = self.sight.limits
+            gaps = [replace(causes.blind_observation(unavailable_reason), is_explained=is_explained)]
+        limits = self.supervisor.limits
         yield from (gap for gap in gaps if not (limits.ignores_key(BLIND) or limits.ignores_key(gap.key)))
 
     def _save_alerts(self) -> None:
@@ -304,18 +304,22 @@ class ClusterWatcher:
             # the next tick saves them with the alerts, or reports why it cannot
             self._tracker.is_changed = True
 
-    def _update_history(self, observations: Sequence[Sighting], now: float, *, is_unreadable: bool) -> None:
+    def _update_history(
+        self, observations: Sequence[Observation], now: float, *, is_unreadable: bool
+    ) -> None:
         """Add the current health and worst problem to the health history, and save it when due.
 
         Active alerts count too, because after a restart they know of a stuck group before the problem list
         does.
         """
-        problems: list[Sighting | Alert] = [problem for problem in observations if not problem.is_explained]
+        problems: list[Observation | Alert] = [
+            problem for problem in observations if not problem.is_explained
+        ]
         problems += self._tracker.active_alerts
         relevant = (problem for problem in problems if is_unreadable or problem.kind != BLIND)
         worst = min(relevant, key=lambda problem: problem.severity is not Severity.RED, default=None)
         has_gap = any(problem.kind == BLIND for problem in observations) or self._has_gap_without_alert()
-        quiet_state = HealthState.PARTLY_KNOWN if has_gap else HealthState.WELL
+        quiet_state = HealthState.PARTLY_KNOWN if has_gap else HealthState.HEALTHY
         state = (
             HealthState.BLIND
             if is_unreadable
@@ -326,7 +330,7 @@ class ClusterWatcher:
         details = () if worst is None else (worst.key, worst.annotations.get("summary"))
         self._history = self._history.with_observation(now, state, *details)
         if (
-            self._history.stretches[-1].since == now
+            self._history.periods[-1].since == now
             or not 0 <= now - self._history_saved_at < day.SAVE_INTERVAL_S
         ):
             self._history_saved_at = now
@@ -334,8 +338,8 @@ class ClusterWatcher:
 
     def _has_gap_without_alert(self) -> bool:
         """Return whether something is unknown that has no `watcher-blind` alert, such as the controller."""
-        gaps = set(self.sight.picture.problems.not_known).difference(*causes.PARTS.values())
-        gaps |= causes.unsupported_gaps(self.sight.picture)
+        gaps = set(self.supervisor.state.problems.not_known).difference(*causes.PARTS.values())
+        gaps |= causes.unsupported_gaps(self.supervisor.state)
         return bool(gaps) and not self._limits.ignores_key(BLIND)
 
     def _update_health(self, state: ClusterState, unavailable_reason: str | None, now: float) -> None:
@@ -345,15 +349,15 @@ class ClusterWatcher:
         failures = {"memory": self._store.failure, **({"recording": recording.failure} if recording else {})}
         self._health = WatcherHealth(
             is_up=is_up,
-            looked_at=now - self.sight.silent_s if is_up else self._health.looked_at,
-            problems=() if self.sight.access_error else state.problems.problems,
+            looked_at=now - self.supervisor.silent_s if is_up else self._health.looked_at,
+            problems=() if self.supervisor.access_error else state.problems.problems,
             not_known=(*state.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
             firing=sum(entry.alert.ends_at is None for entry in self._tracker.entries),
             waiting=self.dispatch.waiting,
             write_fails=[(store, failure is not None) for store, failure in failures.items()],
             unreadable_receivers=len(self.dispatch.errors),
         )
-        self._report_transition("sight", unavailable_reason, "the cluster is responding")
+        self._report_transition("connection", unavailable_reason, "the cluster is responding")
         for store, failure in failures.items():
             name = "state directory" if store == "memory" else store
             self._report_transition(store, failure, f"the {name} is writable again")
@@ -363,6 +367,6 @@ class ClusterWatcher:
         before = self._reported.get(component)
         self._reported[component] = problem
         if problem is None and before is not None:
-            self.orders.say(recovery_message)
+            self.orders.log(recovery_message)
         elif problem is not None and problem != before and (before is None or before is NO_RESPONSE_YET):
-            self.orders.say(problem)
+            self.orders.log(problem)

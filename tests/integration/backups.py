@@ -166,7 +166,7 @@ def apply_with_fault(real: Real, change: Change, progress: str, fault: Callable[
     pending = [fault]
 
     def report(reported: ChangeProgress) -> None:
-        if pending and reported.sentence.startswith(progress):
+        if pending and reported.message.startswith(progress):
             pending.pop()()
 
     async def apply() -> ChangeOutcome:

@@ -33,7 +33,7 @@ class Watched(Live):
         return [value for view in self.each(seconds) for value in view.spark(name, 300) if value is not None]
 
     def wait_for_rates(self, names: Sequence[str]) -> None:
-        self.feed.look_at(names)
+        self.feed.set_visible_topics(names)
         wait_until(lambda: all(self.rates.per_s(name) is not None for name in names), 20, "all rates known")
 
 

@@ -181,7 +181,7 @@ async def test_deleting_several_topics_requires_typing_the_number_of_topics_to_c
         with pytest.raises(GuardError):
             await operator.apply(plan, typed="delete 3 topics")
         outcome = await operator.apply(plan, typed="delete 2 topics")
-        assert outcome.sentence == "Deleted 2 topics."
+        assert outcome.message == "Deleted 2 topics."
         assert len(outcome.saved_to) == 2
         # The definition makes the same topic again.
         again = load_definition(outcome.saved_to[0])

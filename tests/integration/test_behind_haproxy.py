@@ -67,7 +67,7 @@ class Consoles:
 def is_healthy(state: ClusterState) -> bool:
     snapshot = state.snapshot
     are_reached = all(is_shown_up(state, each) and snapshot.broker(each).version for each in BROKERS)
-    is_in_sync = snapshot.topics.get(TOPIC) is not None and not snapshot.topics.health.troubled
+    is_in_sync = snapshot.topics.get(TOPIC) is not None and not snapshot.topics.health.unhealthy
     # The tests' own restarts make brokers flap.
     problems = [each for each in state.problems.counted_problems if each.kind != "broker-flapping"]
     return bool(are_reached and is_in_sync and snapshot.controller and not problems)

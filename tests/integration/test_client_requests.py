@@ -214,7 +214,7 @@ async def test_client_discovers_the_brokers_and_detects_their_kafka_version_and_
     assert AclOperation.CREATE in (response.operations or ())
     versions = await api_versions(any_broker(pool))
     if cluster.zookeeper is None:
-        assert (detect_mode(versions), infer_release(versions.ranges), response.tells_fenced) == (
+        assert (detect_mode(versions), infer_release(versions.ranges), response.reports_fenced) == (
             Mode.KRAFT,
             "4.4",
             True,
@@ -222,7 +222,7 @@ async def test_client_discovers_the_brokers_and_detects_their_kafka_version_and_
         assert metadata_version_text(versions.finalized_features[METADATA_VERSION]) == "4.4-IV2"
     else:
         expected = (Mode.ZOOKEEPER, "3.9", False)
-        assert (detect_mode(versions), infer_release(versions.ranges), response.tells_fenced) == expected
+        assert (detect_mode(versions), infer_release(versions.ranges), response.reports_fenced) == expected
         assert METADATA_VERSION not in versions.finalized_features
 
 

@@ -148,8 +148,8 @@ def test_broker_that_is_still_catching_up_is_reported_as_the_cause_of_under_repl
         refusing = view.by_key["under-min-isr:refusing"]
         lagging = view.by_key["under-replicated:lagging"]
         assert {refusing.explained_by, lagging.explained_by} == {"broker-catching-up:3"}
-        assert (refusing.effect.refuse_writes, refusing.next) == (1, SuggestedAction.LOOK)
-        assert (lagging.effect.partitions, lagging.next) == (1, SuggestedAction.LOOK)
+        assert (refusing.effect.refuse_writes, refusing.next) == (1, SuggestedAction.INVESTIGATE)
+        assert (lagging.effect.partitions, lagging.next) == (1, SuggestedAction.INVESTIGATE)
         assert {*watcher.status()} == {*wrong}
         watcher.check_late_console(*wrong)
         real.done(*shlex.split(watcher.status()[slowed]["next"])[1:])

@@ -134,7 +134,7 @@ def test_broker_is_reported_as_flapping_after_recovering_from_its_fourth_outage(
             watcher.real.cluster.inject_fault(FaultAction.RESUME, "broker-2")
             process.wait_for({"kafka_brokers": 2})
             watcher.live.wait(
-                lambda snapshot: count_brokers_up(snapshot) == 2 and not snapshot.topics.health.troubled
+                lambda snapshot: count_brokers_up(snapshot) == 2 and not snapshot.topics.health.unhealthy
             )
 
         (problem,) = watcher.wait("it is flapping", "amber broker-flapping:2").counted_problems

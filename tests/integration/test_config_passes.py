@@ -53,7 +53,7 @@ def test_console_reads_configs_only_on_request(cluster, found, monkeypatch, tmp_
     assert not has_configs(old)
 
     new = create()
-    feed.look_at([new])
+    feed.set_visible_topics([new])
     feed.refresh()
     wait_for(
         lambda: has_configs(new) is False and FailureKind.WITHHELD in kinds(), "the new topic is not read"

@@ -144,7 +144,7 @@ def test_unclean_election_plan_predicts_the_number_of_records_that_are_actually_
         assert (forecast["leader"], forecast["records_lost"], forecast["lossless_brokers"]) == (3, 30, [2])
         assert "Bringing back broker 2 with its data restores partition 0 without loss." in plan.warnings[0]
         outcome = apply_in_console(console, plan)
-        assert outcome.sentence == f"Broker 3 now leads {seen}-0. The loss is at least 30 offsets."
+        assert outcome.message == f"Broker 3 now leads {seen}-0. The loss is at least 30 offsets."
 
         elect_on_the_command_line(real, read, unread)
         assert {real.client.topic(topic)[0].leader for topic in (seen, read)} == {3}

@@ -103,7 +103,7 @@ def test_broker_disk_usage_is_a_warning_at_90_percent_and_critical_at_97_percent
         assert (amber.kind, amber.about.broker, amber.next) == (
             ProblemKind.DISK_FULL,
             1,
-            SuggestedAction.LOOK,  # A single broker cannot be balanced.
+            SuggestedAction.INVESTIGATE,  # A single broker cannot be balanced.
         )
         assert amber.effect.used == pytest.approx(0.9, abs=0.02)
         disk.fill(0.97)

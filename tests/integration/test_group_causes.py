@@ -120,7 +120,7 @@ def test_lag_diagnosis_names_the_right_cause_for_each_kind_of_unhealthy_consumer
             {cause: kinds[(number + turn) % len(kinds)] for number, cause in enumerate(causes)}
         )
         by_cause = {one.cause: one for one in made}
-        trouble = by_cause.pop(LagCause.BROKER_TROUBLE)
+        trouble = by_cause.pop(LagCause.BROKER_PROBLEM)
         assert misdiagnoses(list(by_cause.values()), healed.bootstrap_servers) == []
         lose_broker_3(healed, trouble)
         document = json.loads(Real.of(healed, tmp_path).done("group", "why", trouble.group, "--json"))

@@ -110,7 +110,7 @@ def test_group_delete_removes_the_consumer_group(group: Group) -> None:
 
 @pytest.mark.thorough_except("combined-words4-*")
 @pytest.mark.parametrize(
-    ("words", "code", "sentence"),
+    ("words", "code", "message"),
     [
         (["reset", "nobody", "--to-earliest"], 1, "Group nobody does not exist"),
         (["delete", "nobody", "--confirm", "nobody"], 1, "Group nobody does not exist"),
@@ -121,8 +121,8 @@ def test_group_delete_removes_the_consumer_group(group: Group) -> None:
     ],
 )
 def test_invalid_group_command_fails_and_leaves_offsets_unchanged(
-    group: Group, words: list[str], code: int, sentence: str
+    group: Group, words: list[str], code: int, message: str
 ) -> None:
     named = [group.name if word == "G" else word for word in words]
-    assert sentence in group.real.refused(code, "group", *named)
+    assert message in group.real.refused(code, "group", *named)
     assert group.offsets() == {0: 3, 1: 2}

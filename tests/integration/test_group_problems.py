@@ -103,7 +103,7 @@ def test_lagging_group_is_reported_as_critical_after_its_last_consumer_leaves(
 
         def is_read() -> bool:
             detail = latest_state().groups.details.get(name)
-            return detail is not None and detail.manned_at is not None and detail.lag is not None
+            return detail is not None and detail.last_member_at is not None and detail.lag is not None
 
         def is_critical() -> bool:
             problem = latest_state().problems.by_key.get(f"group-behind:{name}")
@@ -148,7 +148,7 @@ def test_group_is_reported_as_off_by_one_if_it_commits_the_last_read_offset_inst
         groups.fill(name, {0: 5, 1: 5})
         wait_until(lambda: groups.committed(name, 0) is not None, SERVER_PATIENCE_S, "it has a coordinator")
         commit(cluster.bootstrap_servers, name, 2, 2)
-        feed.look_at_groups(GroupInterest(has_list=True, groups=frozenset({name})))
+        feed.set_group_interest(GroupInterest(has_list=True, groups=frozenset({name})))
 
         def is_watched() -> bool:
             detail = latest_state().groups.details.get(name)

@@ -209,7 +209,7 @@ def documented_permissions(what: str) -> set[RequiredPermission]:
         for operation in OPERATIONS_BY_NAME.values()
         for use in operation.documented_changes
         if use.what == what
-        for grant in use.rights
+        for grant in use.permissions
     }
 
 

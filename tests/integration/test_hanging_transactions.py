@@ -215,7 +215,7 @@ class Cluster:
                 await cluster.wait_until_reachable()
                 plan = await cluster.operator.plan(change)
                 outcome = await cluster.operator.apply(plan, typed=plan.confirmation.expected)
-                return 0 if outcome.is_done else 4, " ".join((outcome.sentence, *outcome.notes))
+                return 0 if outcome.is_done else 4, " ".join((outcome.message, *outcome.notes))
 
         try:
             return asyncio.run(run())

@@ -55,7 +55,7 @@ def test_killed_mirror_maker_is_reported_as_stopped_on_the_target_cluster(
     monkeypatch.setattr(incoming, "STOPPED_AFTER_S", 15.0)
     source, standby = clusters
     with Live(target(standby.cluster.bootstrap_servers)) as live:
-        live.feed.look_at_groups(GroupInterest(has_list=True, groups=frozenset({"billing"})))
+        live.feed.set_group_interest(GroupInterest(has_list=True, groups=frozenset({"billing"})))
         with mirror_maker(source, standby, tmp_path, "orders"):
             running = ['ktui_mirror_running{source="a"} 1']
             live.wait(lambda _: running_metric(live) == running and is_standby(live), 3 * SERVER_PATIENCE_S)

@@ -59,7 +59,7 @@ class Guest:
 
     def __init__(self, secured: Secured) -> None:
         self.secured = secured
-        self.rights = GuestPermissions(secured.at(PLAINTEXT))
+        self.permissions = GuestPermissions(secured.at(PLAINTEXT))
         self.words = ("SASL", secured.way("guest"))
 
     def run(self, *words: str, typed: str = "") -> tuple[int, str, str]:
@@ -86,7 +86,7 @@ def guest(secured: Secured) -> Iterator[Guest]:
     commit(secured, GROUP)
     made = Guest(secured)
     yield made
-    made.rights.set(())
+    made.permissions.set(())
 
 
 def write(secured: Secured, topic: str) -> None:
@@ -204,7 +204,7 @@ def test_every_documented_read_permission_is_covered_by_a_test() -> None:
 def test_each_read_operation_needs_its_documented_permission(guest: Guest, use: DataAccess) -> None:
     if ("KRaft" in use.what or use.what == "group configs") and guest.secured.mode is SandboxMode.ZOOKEEPER:
         skip_inapplicable(NEVER)
-    guest.rights.set(())
+    guest.permissions.set(())
     output = PROBES[use.what](guest)
     assert output is not None
     if use.what in WITHOUT_WORDS:
@@ -212,19 +212,19 @@ def test_each_read_operation_needs_its_documented_permission(guest: Guest, use: 
     else:
         right = use.needs[0].text.replace("on Topic", "on topic").replace("on Group", "on group")
         assert right in output or "needs Describe on topic " in output, output
-    guest.rights.set(use.needs)
+    guest.permissions.set(use.needs)
     assert PROBES[use.what](guest) is None
     if use.instead is not None:
-        guest.rights.set((use.instead,))
+        guest.permissions.set((use.instead,))
         assert PROBES[use.what](guest) is None
 
 
 def test_topic_keys_command_needs_read_permission_but_not_describe_configs(guest: Guest) -> None:
-    guest.rights.set({DESCRIBE_TOPIC})
+    guest.permissions.set({DESCRIBE_TOPIC})
     code, out, err = guest.run("topic", "keys", TOPIC, "--json")
     assert (code, out) == (1, "")
     assert f"Read on topic {TOPIC}" in err
-    guest.rights.set({READ_TOPIC})
+    guest.permissions.set({READ_TOPIC})
     found = json.loads(guest.run("topic", "keys", TOPIC, "--json")[1])
     assert (found["null_key_share"], found["max_message_bytes"], found["compacted"]) == (1, None, None)
 
@@ -232,7 +232,7 @@ def test_topic_keys_command_needs_read_permission_but_not_describe_configs(guest
 def test_producing_keyed_records_needs_read_permission_only_with_the_auto_partitioner(guest: Guest) -> None:
     guest.secured.client.create("write-only", 2, 1)
     write(guest.secured, "write-only")
-    guest.rights.set({RequiredPermission(AclOperation.WRITE, ResourceKind.TOPIC)})
+    guest.permissions.set({RequiredPermission(AclOperation.WRITE, ResourceKind.TOPIC)})
     words = ("produce", "write-only", "--key", "k")
     code, out, errors = guest.run(*words, typed="v\n")
     assert (code, out.startswith("Wrote 1 record")) == (0, True), errors
@@ -241,7 +241,7 @@ def test_producing_keyed_records_needs_read_permission_only_with_the_auto_partit
 
 
 def test_group_lag_is_unknown_without_describe_permission_on_the_consumed_topic(guest: Guest) -> None:
-    guest.rights.set({DESCRIBE_GROUP})
+    guest.permissions.set({DESCRIBE_GROUP})
     code, out, err = guest.run("group", "describe", GROUP, "--json")
     (described,) = json.loads(out)["groups"]
     assert (code, described["lag"], described["behind_s"]) == (1, None, None), err
@@ -252,7 +252,7 @@ def test_group_lag_is_unknown_without_describe_permission_on_the_consumed_topic(
     code, _, err = guest.run("group", "delete-offsets", GROUP, "--topic", TOPIC, "--confirm", GROUP)
     assert code == 1
     assert f"Requires Describe on topic {TOPIC}" in err
-    guest.rights.set({DESCRIBE_GROUP, DESCRIBE_TOPIC})
+    guest.permissions.set({DESCRIBE_GROUP, DESCRIBE_TOPIC})
     assert guest.run("group", "describe", GROUP)[0] == 0
 
 
@@ -287,7 +287,7 @@ CHANGED: Final = [
     (operation.name, use)
     for operation in OPERATIONS_BY_NAME.values()
     for use in operation.documented_changes
-    if use.rights
+    if use.permissions
     and operation.name
     not in {
         "delete-topics", "alter-configs", "cancel-reassignment", "clear-throttle", "unregister-broker",
@@ -313,14 +313,15 @@ def test_each_admin_change_needs_its_documented_permission(
     write(secured, spare)
     commit(secured, spare)
     words, typed = change_command(name, use, spare)
-    guest.rights.set(MONITORING_PERMISSIONS)
+    guest.permissions.set(MONITORING_PERMISSIONS)
     code, out, err = guest.run(*words, typed=typed)
     assert code == 1, out + err
     needs = [
-        RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title())) for grant in use.rights
+        RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title()))
+        for grant in use.permissions
     ]
     assert any(name_of(grant) in err for grant in needs), err
-    guest.rights.set({*MONITORING_PERMISSIONS, *needs})
+    guest.permissions.set({*MONITORING_PERMISSIONS, *needs})
     code, out, err = guest.run(*words, typed=typed)
     if name == "delete-topic" and secured.mode is SandboxMode.ZOOKEEPER:
         # Delete is enough for the deletion, but not for verifying that the replicas are gone.
@@ -376,15 +377,15 @@ def test_partition_balance_needs_exactly_its_documented_permissions(guest_of_two
         RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title()))
         for grant in BALANCE_PERMISSIONS
     }
-    guest.rights.set(needs - {DESCRIBE_TOPIC})
+    guest.permissions.set(needs - {DESCRIBE_TOPIC})
     assert "1 topic that you are not authorized to describe" in guest.run(*BALANCE, "--execute")[2]
     # Alter implies Describe, so Describe on Cluster cannot be withheld by itself.
     for missing in (need for need in needs if need.operation is not AclOperation.DESCRIBE):
-        guest.rights.set(needs - {missing})
+        guest.permissions.set(needs - {missing})
         code, out, err = guest.run(*BALANCE, "--execute")
         assert (code, out, missing.text.lower() in err.lower()) == (1, "", True), err
     assert [seen.replicas for seen in client.topic(TOPIC).values()] == [(1,)] * 4
-    guest.rights.set(needs)
+    guest.permissions.set(needs)
     interrupt_a_balance(guest)
     assert "Cancelled the reassignment" in guest.output_of("partition", "balance", "--cancel")
     interrupt_a_balance(guest)
@@ -426,7 +427,7 @@ def go(terminal: Terminal, where: str) -> None:
 
 
 def test_each_screen_names_the_permission_it_needs_if_the_principal_has_no_acls(guest: Guest) -> None:
-    guest.rights.set(())
+    guest.permissions.set(())
     listener, config = guest.words
     with Terminal(
         ktui(*guest.secured.words(listener, config)), columns=110, rows=34, env=guest.secured.env
@@ -453,7 +454,7 @@ def joined(lines: list[str]) -> str:
 def test_no_screen_shows_a_permission_error_if_the_monitoring_and_topic_read_acls_are_granted(
     guest: Guest,
 ) -> None:
-    guest.rights.set((*MONITORING_PERMISSIONS, READ_TOPIC))
+    guest.permissions.set((*MONITORING_PERMISSIONS, READ_TOPIC))
     assert guest.status() == {}
     listener, config = guest.words
     with Terminal(
@@ -471,17 +472,19 @@ def test_no_screen_shows_a_permission_error_if_the_monitoring_and_topic_read_acl
 
 def test_console_uses_newly_granted_permissions_without_a_restart(guest: Guest) -> None:
     """The permissions are granted one at a time."""
-    guest.rights.set(())
+    guest.permissions.set(())
     listener, config = guest.words
     with Terminal(
         ktui(*guest.secured.words(listener, config)), columns=110, rows=34, env=guest.secured.env
     ) as terminal:
         terminal.wait_for("(unknown: topics", 60)
-        guest.rights.set((DESCRIBE_TOPIC,))
+        guest.permissions.set((DESCRIBE_TOPIC,))
         terminal.wait_gone("(unknown: topics", 30)
         terminal.press("3")
         terminal.wait_for(TOPIC, 30)
-        guest.rights.set((DESCRIBE_TOPIC, RequiredPermission(AclOperation.DESCRIBE, ResourceKind.CLUSTER)))
+        guest.permissions.set(
+            (DESCRIBE_TOPIC, RequiredPermission(AclOperation.DESCRIBE, ResourceKind.CLUSTER))
+        )
         if guest.secured.mode is SandboxMode.KRAFT:
             terminal.press("1")
             terminal.press("r")  # A denied request is otherwise repeated only after ten minutes.
@@ -489,7 +492,7 @@ def test_console_uses_newly_granted_permissions_without_a_restart(guest: Guest) 
 
 
 def test_doctor_lists_each_missing_permission_with_the_features_that_require_it(guest: Guest) -> None:
-    guest.rights.set((DESCRIBE_GROUP,))
+    guest.permissions.set((DESCRIBE_GROUP,))
     code, out, _ = guest.run("doctor")
     assert code == 0
     assert "cluster permissions: unknown (requires Describe on Cluster)" in out
@@ -503,7 +506,7 @@ def test_doctor_lists_each_missing_permission_with_the_features_that_require_it(
 
 def test_acls_from_the_manual_are_sufficient_for_the_status_command(guest: Guest) -> None:
     """The test runs the commands in docs/permissions.md for the guest principal."""
-    guest.rights.set(())
+    guest.permissions.set(())
     manual = (Path(__file__).parents[2] / "docs" / "permissions.md").read_text()
     for line in manual.splitlines():
         if line.startswith("    ktui acl create"):
@@ -516,12 +519,13 @@ def test_acls_from_the_manual_are_sufficient_for_the_status_command(guest: Guest
 def test_reassignment_needs_its_documented_permissions(guest_of_two_brokers: Guest) -> None:
     guest = guest_of_two_brokers
     words = ("partition", "reassign", "--move", f"{TOPIC}:0=2", "--execute")
-    guest.rights.set(MONITORING_PERMISSIONS)
+    guest.permissions.set(MONITORING_PERMISSIONS)
     code, out, err = guest.run(*words)
     assert (code, "Alter on Cluster" in err) == (1, True), out + err
     (use,) = OPERATIONS_BY_NAME["reassign"].documented_changes
     needs = (
-        RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title())) for grant in use.rights
+        RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title()))
+        for grant in use.permissions
     )
-    guest.rights.set({*MONITORING_PERMISSIONS, *needs})
+    guest.permissions.set({*MONITORING_PERMISSIONS, *needs})
     assert "Reassigned 1 partition." in guest.output_of(*words)

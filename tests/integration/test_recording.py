@@ -57,11 +57,11 @@ class LiveWithHistory(Live):
     """Also keeps the latest snapshots, because a killed recorder may be slightly behind."""
 
     def __init__(self, of: ConnectionConfig) -> None:
-        self.pictures: deque[ClusterSnapshot] = deque(maxlen=50)
+        self.publisher: deque[ClusterSnapshot] = deque(maxlen=50)
         super().__init__(of)
 
     def _take(self, picture: ClusterState) -> None:
-        self.pictures.append(picture.snapshot)
+        self.publisher.append(picture.snapshot)
         super()._take(picture)
 
 
@@ -143,7 +143,7 @@ def test_recording_stays_intact_if_the_recorder_is_killed(healed: Sandbox, tmp_p
             ended_at = Recording(path).ends_at
             recorder.end(signal.SIGKILL)
         played = end_of(path)
-        assert stable_fields(played.snapshot) in map(stable_fields, list(live.pictures))
+        assert stable_fields(played.snapshot) in map(stable_fields, list(live.publisher))
     assert played.tape.ends_at >= ended_at
     assert not played.tape.is_damaged
     assert played.rates().per_s(CLUSTER) is not None or played.rates().at > 0
@@ -166,7 +166,7 @@ def check_appending(sandbox: Sandbox, path: Path) -> None:
         assert again.end(signal.SIGTERM) == 143
         assert "recorded for 0:0" in again.stderr_path.read_text()
     tape = Recording(path)
-    assert [chapter.begins_anew for chapter in tape.index.chapters].count(True) == 2
+    assert [chapter.starts_fresh for chapter in tape.index.chapters].count(True) == 2
     assert (tape.begins_at, tape.damage) == (before, None)
     assert end_of(path).snapshot.cluster_id is not None
 
@@ -195,7 +195,7 @@ def test_recording_made_by_the_console_includes_group_lag_and_connector_failures
             return is_read and "task-failed:leaky" in wrong.by_key
 
         with Live(of) as live:
-            live.feed.look_at_groups(GroupInterest(has_list=True, groups=frozenset({name})))
+            live.feed.set_group_interest(GroupInterest(has_list=True, groups=frozenset({name})))
             folder = RecordingDirectory(tmp_path, RecordingRetention())
             recorded = live.feed.submit(lambda running: record_into(running, folder, "shared"))
             until(lambda: recorded.done() or (folder.state_bytes > 0 and is_recorded()))
@@ -272,7 +272,7 @@ def check_final_state(recorder: Recorder, live: LiveWithHistory) -> None:
     """Kill the recorder, and check that the recording ends in a state that was live."""
     recorder.end(signal.SIGKILL)
     played = end_of(recorder.path)
-    assert stable_fields(played.snapshot) in map(stable_fields, live.pictures)
+    assert stable_fields(played.snapshot) in map(stable_fields, live.publisher)
     assert not played.tape.is_damaged
 
 

@@ -50,7 +50,7 @@ def check_tail_with_faults(cluster: Sandbox, name: str, faults: Sequence[tuple[F
             pen.producer.poll(0.001)
 
     def is_whole(view: TailSnapshot) -> bool:
-        is_well = all(place.trouble is None for place in view.places if place.is_read)
+        is_well = all(place.blocked_reason is None for place in view.places if place.is_read)
         return view.counts.matched == len(pen.sent) and view.counts.behind == 0 and is_well
 
     with Watched(cluster, TailSpec(name, EARLIEST, kept_bytes=1 << 28)) as watched:
@@ -74,7 +74,7 @@ def test_tail_stops_when_its_topic_is_deleted(cluster: Sandbox, new_topic: Calla
         Librdkafka(cluster.bootstrap_servers).delete(name)
         view = watched.ended()
         assert view.stopped is StopReason.DELETED
-        assert view.sentence == f"Topic {name} was deleted."
+        assert view.message == f"Topic {name} was deleted."
         assert view.counts.shown == 1
 
 
@@ -96,7 +96,7 @@ def test_tail_stops_when_its_topic_is_recreated(cluster: Sandbox, new_topic: Cal
         wait_until(lambda: try_create(librdkafka, name), 30, "another topic has the name")
         view = watched.ended()
         assert view.stopped is StopReason.DELETED
-        assert view.sentence is not None
+        assert view.message is not None
 
 
 def test_tail_skips_aborted_records_and_holds_back_open_transactions(
@@ -241,7 +241,7 @@ def test_tail_creates_no_consumer_group_or_topic_and_commits_no_offsets(
         during = admin.list_consumer_groups(request_timeout=10).result(20).valid
     absent = read(cluster, whole(f"{name}-absent"))
     assert absent.stopped is StopReason.FAILED
-    assert "does not exist" in (absent.sentence or "")
+    assert "does not exist" in (absent.message or "")
     groups = admin.list_consumer_groups(request_timeout=10).result(20).valid
     assert not [one.group_id for one in (*during, *groups) if "ktui" in one.group_id or name in one.group_id]
     for group in groups:

@@ -47,7 +47,7 @@ def assert_restored(terminal: Terminal) -> None:
 
 @pytest.mark.thorough_except("web_server-*")
 @pytest.mark.parametrize(
-    ("stranger", "sentence"),
+    ("stranger", "message"),
     [
         (non_kafka_servers.black_hole, "no response within"),
         (non_kafka_servers.web_server, "HTTP"),
@@ -55,13 +55,13 @@ def assert_restored(terminal: Terminal) -> None:
     ],
 )
 def test_console_reports_an_error_and_retries_if_the_server_is_not_a_kafka_broker(
-    stranger: Callable[[], LocalServer], sentence: str
+    stranger: Callable[[], LocalServer], message: str
 ) -> None:
     with stranger() as server:
         command = ktui("-b", server.address, "--timeout", str(TIMEOUT_S))
         with Terminal(command, columns=80, rows=24, keeps_bytes=True) as terminal:
             terminal.wait_for(server.address)
-            terminal.wait_for(sentence)
+            terminal.wait_for(message)
             terminal.wait_for("NOT CONNECTED")
             tried = len(server.connected_at)
             wait_until(lambda: len(server.connected_at) > tried, SERVER_PATIENCE_S, "it is tried again")

@@ -108,7 +108,7 @@ def test_deleting_a_topic_saves_its_partition_count_and_configs_to_a_file(real: 
 
 @pytest.mark.thorough_except("combined-words[0479]-*")
 @pytest.mark.parametrize(
-    ("words", "code", "sentence"),
+    ("words", "code", "message"),
     [
         (["create", "big", "--replication-factor", "5"], 1, "replication factor 5 is invalid"),
         (["create", "taken"], 1, "Topic taken already exists"),
@@ -134,7 +134,7 @@ def test_deleting_a_topic_saves_its_partition_count_and_configs_to_a_file(real: 
     ],
 )
 def test_invalid_topic_command_prints_one_error_line_and_changes_nothing(
-    real: Real, words: list[str], code: int, sentence: str
+    real: Real, words: list[str], code: int, message: str
 ) -> None:
     for name in ("taken", "taken_too"):
         if not real.client.topic(name):
@@ -145,7 +145,7 @@ def test_invalid_topic_command_prints_one_error_line_and_changes_nothing(
     assert done.stdout == ""
     error_lines = [line for line in done.stderr.splitlines() if not line.startswith("ktui: note:")]
     assert len(error_lines) == 1
-    assert sentence in error_lines[0]
+    assert message in error_lines[0]
     assert real.replicas() == before
 
 
@@ -218,7 +218,7 @@ async def test_topic_deletion_with_a_broker_down_is_queued_on_zookeeper_but_comp
             assert outcome.state is OutcomeState.DONE
             return
         assert outcome.state is OutcomeState.QUEUED, outcome
-        assert "broker 2 is down" in outcome.sentence
+        assert "broker 2 is down" in outcome.message
         again = await asyncio.to_thread(fault_target.ktui, "create", "stuck")
         assert (again.returncode, "still being deleted" in again.stderr) == (1, True), again.stderr
         await asyncio.to_thread(fault_target.cluster.inject_fault, FaultAction.RESTART, "broker-2")

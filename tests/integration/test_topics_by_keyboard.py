@@ -205,7 +205,7 @@ def test_refreshing_the_screen_of_a_deleted_topic_does_not_auto_create_the_topic
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    ("field", "sentence"),
+    ("field", "message"),
     [
         ("replicas", "only 2 brokers are up"),
         ("taken", "A topic with this name already exists"),
@@ -214,7 +214,7 @@ def test_refreshing_the_screen_of_a_deleted_topic_does_not_auto_create_the_topic
     ],
 )
 def test_create_topic_form_rejects_an_invalid_name_or_replication_factor(
-    watched: WatchedCluster, console: Terminal, field: str, sentence: str
+    watched: WatchedCluster, console: Terminal, field: str, message: str
 ) -> None:
     taken = f"taken.{uuid4().hex[:8]}"
     watched.client.create(taken, 1, 1)
@@ -226,7 +226,7 @@ def test_create_topic_form_rejects_an_invalid_name_or_replication_factor(
     open_form(console)
     fill_all(console, name=name, replication="3" if field == "replicas" else "1")
     console.press("ctrl+s")
-    console.wait_for(sentence, 10)
+    console.wait_for(message, 10)
     assert console.shows(FORM)
     console.press("escape")
     console.wait_gone(FORM, 10)

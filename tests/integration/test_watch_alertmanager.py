@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.alerts import sender
-from ktui.adapters.alerts.model import Sighting
+from ktui.adapters.alerts.model import Observation
 from ktui.adapters.alerts.receivers import WebReceiver
 from ktui.adapters.alerts.sender import AlertSender
 from ktui.adapters.alerts.tracker import AlertTracker
@@ -42,7 +42,7 @@ class Outage:
 
     async def deliver(self, *missing: str) -> None:
         """Deliver what follows from only these brokers having been missing for over a minute."""
-        seen = [Sighting(key, key, "broker-missing", Severity.RED, 60, {}) for key in missing]
+        seen = [Observation(key, key, "broker-missing", Severity.RED, 60, {}) for key in missing]
         for ago_s in (70, 0):
             self._book.update(seen, lambda *_: True, time.time() - ago_s)
         self._book.prune_delivered([self._courier.receiver.id], time.time())

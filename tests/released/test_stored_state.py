@@ -56,7 +56,7 @@ def test_console_run_is_saved_again_with_the_same_keys_and_values(state):
 def test_snooze_still_hides_its_problem():
     snoozed = SnoozedProblems(default_snooze_path())
     problem = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=2), Severity.RED)
-    assert snoozed.apply_to(ProblemsSnapshot((problem,)), CLUSTER_ID).problems[0].is_put_off
+    assert snoozed.apply_to(ProblemsSnapshot((problem,)), CLUSTER_ID).problems[0].is_snoozed
 
 
 def test_theme_names_and_deleted_topic_keep_their_values(state):
@@ -75,7 +75,7 @@ def test_zookeeper_route_and_last_configs_keep_their_values():
 
 
 def test_watcher_reads_every_file():
-    assert read_health_history("prod").stretches[-1].key == "broker-missing:2"
+    assert read_health_history("prod").periods[-1].key == "broker-missing:2"
     for name in ("alerts", "cluster-id"):
         assert WatchStateStore("prod").read(name, dict) == document(f"watch/prod/{name}.json")
 

@@ -125,7 +125,7 @@ class Watched:
 
 
 def describe_view(view: TailSnapshot) -> str:
-    return f"{view.state} {view.sentence} {view.counts} {view.evidence} {view.places} {view.notes}"
+    return f"{view.state} {view.message} {view.counts} {view.evidence} {view.places} {view.notes}"
 
 
 def whole(topic: str, **more: Any) -> TailSpec:

@@ -122,7 +122,7 @@ async def console(
     )
     async with app.run_test(size=size, notifications=True) as pilot:
         running = Console(app, feed, pilot)
-        await running.until(lambda: feed.on_picture is not None)
+        await running.until(lambda: feed.on_state is not None)
         if snapshot is not None:
             await running.publish(snapshot)
         yield running

@@ -24,7 +24,7 @@ if __name__ == "__main__":
     feed = OneStateFeed()
     KtuiApp(
         feed,
-        ConsoleSettings("local", first_screen="topics", look=resolve_appearance(Config())),
+        ConsoleSettings("local", first_screen="topics", appearance=resolve_appearance(Config())),
         clock=feed.clocks.wall,
         monotonic=feed.clocks.monotonic,
     ).run()

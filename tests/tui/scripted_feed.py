@@ -36,8 +36,8 @@ class ScriptedFeed:
     def __init__(self, clocks: Clocks | None = None, cluster: Any = None) -> None:
         self.clocks = clocks or Clocks()
         self.cluster = cluster
-        self.on_picture: StateCallback | None = None
-        self.say: Callable[[str], None] = lambda message: None
+        self.on_state: StateCallback | None = None
+        self.on_notice: Callable[[str], None] = lambda message: None
         self.screen = ScreenPriority()
         self.visible_topics: frozenset[str] = frozenset()
         self.pinned: tuple[str, ...] = ()
@@ -48,25 +48,25 @@ class ScriptedFeed:
         self.heard: float | None = None
         self.error: str | None = None
         self.stopped = False
-        self.picture = ClusterState()
+        self.state = ClusterState()
         self._problems = ProblemDetector()
         self.wanted_groups = NO_INTEREST
 
-    def start(self, on_picture: StateCallback, say: Callable[[str], None]) -> None:
-        self.on_picture = on_picture
-        self.say = say
+    def start(self, on_state: StateCallback, on_notice: Callable[[str], None]) -> None:
+        self.on_state = on_state
+        self.on_notice = on_notice
 
     def publish(self, snapshot: ClusterSnapshot | None = None, **parts: Any) -> None:
         """Publish a new snapshot, or other parts of the cluster state."""
-        assert self.on_picture is not None
+        assert self.on_state is not None
         self.mark_response()
-        state = replace(self.picture, **parts, **({} if snapshot is None else {"snapshot": snapshot}))
+        state = replace(self.state, **parts, **({} if snapshot is None else {"snapshot": snapshot}))
         self._problems.slow_brokers = state.latency.slow_brokers
         problems = self._problems.check(
             state.snapshot, state.groups, state.connectors, state.transactions, now=self.clocks.wall()
         )
-        self.picture = replace(state, problems=problems)
-        self.on_picture(self.picture)
+        self.state = replace(state, problems=problems)
+        self.on_state(self.state)
 
     def mark_response(self) -> None:
         """Simulate a response that changes nothing."""
@@ -75,7 +75,7 @@ class ScriptedFeed:
     def stop(self, limit_s: float = 1.0) -> None:
         self.stopped = True
 
-    def look_at(self, topics: Collection[str]) -> None:
+    def set_visible_topics(self, topics: Collection[str]) -> None:
         self.visible_topics = frozenset(topics)
 
     def pin(self, topics: Sequence[str]) -> None:
@@ -102,7 +102,7 @@ class ScriptedFeed:
     def period_s(self) -> float:
         return 1.0
 
-    def look_at_groups(self, wanted: GroupInterest) -> None:
+    def set_group_interest(self, wanted: GroupInterest) -> None:
         self.wanted_groups = wanted
 
     def submit(self, work: Callable[[Any], Awaitable[Any]]) -> Future[Any]:

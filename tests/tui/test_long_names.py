@@ -35,7 +35,7 @@ async def test_a_group_on_an_offline_partition_is_neither_ok_nor_keeping_up():
     outage = without_broker_2(kraft([topic("orders", [partition(0, [1]), partition(1, [2])])]))
     view = groups.view(groups.listed("billing"), details={"billing": groups.BILLING})
     state = ClusterState(snapshot=outage, groups=view)
-    assert _groups_cell(SimpleNamespace(picture=state, problems=state.problems)).text == "1 ✕ of 1"
+    assert _groups_cell(SimpleNamespace(state=state, problems=state.problems)).text == "1 ✕ of 1"
     async with console(outage) as ui:
         ui.feed.publish(outage, groups=view)
         await ui.command("group billing")

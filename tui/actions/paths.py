@@ -24,7 +24,7 @@ def parse_location(path: str) -> Location | None:
     if (place := _parse_path(path)) is None:
         return None
     values = {name: " ".join(given) for name, given in parse_qs(query).items()}
-    if not BY_NAME[place.screen].begins_anew:
+    if not BY_NAME[place.screen].starts_fresh:
         tab = values.get("tab") if place.screen in _DETAIL_SCREENS.values() else None
         return replace(place, aspect=tab or place.aspect, list_filter=values.get("filter", ""))
     # A screen that starts a new read from its location has a filter as its aspect.
@@ -75,7 +75,7 @@ def location_path(place: Location) -> str:
 
 
 def _query(place: Location) -> str:
-    if BY_NAME[place.screen].begins_anew:
+    if BY_NAME[place.screen].starts_fresh:
         values = {"filter": place.aspect, "start": place.start}
     else:
         tab = place.aspect if place.screen in _DETAIL_SCREENS.values() else None

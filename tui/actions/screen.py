@@ -58,7 +58,7 @@ class Screen(NamedTuple):
     """The parser that turns the command's argument into a location, if the argument is more than a name."""
     pins: Callable[[Location], Iterable[str]] | None = None
     """The function that returns the topics whose rate history is retained while the location is in the back stack."""
-    begins_anew: bool = False
+    starts_fresh: bool = False
     """Whether reopening the screen sends the `begin` command to its view, which discards earlier input."""
     word: str = ""
     """The command word, if it differs from the name."""

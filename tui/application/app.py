@@ -58,14 +58,14 @@ from ktui.tui.tty import terminal, unexpected_errors
 from ktui.tui.views import keys
 from ktui.tui.views.messages import (
     Navigate,
-    NewsArrived,
     OffersChanged,
-    OthersInSight,
-    Say,
+    ShowNotification,
+    StateArrived,
     SubjectChanged,
     SwitchList,
     TaskFailed,
     TopicGone,
+    VisibleRowsChanged,
 )
 from ktui.tui.views.pages import Pages
 from ktui.tui.views.pin_changed import PinChanged
@@ -131,7 +131,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         zone: tzinfo | None = None,
         ticks: bool = True,
     ) -> None:
-        super().__init__(settings.look, screen_priority=feed.screen)
+        super().__init__(settings.appearance, screen_priority=feed.screen)
         self.state = ConsoleState(feed, settings, player=player, clock=clock, monotonic=monotonic, zone=zone)
         self.page_stack = PageStack(settings.initial_location)
         self.dispatch = CommandDispatcher(self)
@@ -222,9 +222,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def _signal_new_state(self) -> None:
         """Notify the application that a new cluster state is waiting. This runs on the feed's thread."""
-        self.post_message(NewsArrived())
+        self.post_message(StateArrived())
 
-    @on(NewsArrived)
+    @on(StateArrived)
     def _handle_new_state(self) -> None:
         """Apply the new cluster state now, or after a delay if updates are being throttled."""
         if self._throttle.seconds:
@@ -241,7 +241,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         shown = self.state.cluster_state
         if arrived is None:
             return
-        is_displayed = self.state.take(state := arrived.picture)
+        is_displayed = self.state.take(state := arrived.state)
         if self.state.settings.mask_rules != self._mask_rules:
             self._mask_rules = self.state.settings.mask_rules
             self.call_next(self._apply_masks)
@@ -370,12 +370,12 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             )
             self.command_bar.set_note(())
 
-    @on(OthersInSight)
+    @on(VisibleRowsChanged)
     def update_subscriptions(self) -> None:
         """Report to the feed which topics and groups are visible and which topics must retain their history."""
         self._visible_topics.follow(self.pages.view)
         if note := self._pins.follow(self.page_stack.places, self.pages.pinned_topics()):
-            self.say(note)
+            self.show_notification(note)
 
     def tick(self) -> None:
         """Run the once-per-second update: apply any pending state and refresh time-dependent text."""
@@ -464,7 +464,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         for dialog in reversed(self.screen_stack[1:]):
             await dialog.dismiss()
         await self.dispatch.go(place)
-        if not SCREENS[place.screen].begins_anew:
+        if not SCREENS[place.screen].starts_fresh:
             self.pages.view.set_filter(place.list_filter)
 
     @on(ScreenTabs.Chosen)
@@ -553,7 +553,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def _explain_unhandled_key(self) -> None:
         if key := self._unhandled_key:
-            self.remark(
+            self.show_feedback(
                 f"No command is bound to {key} here. Press {self.state.key('help')} to list the keys."
             )
 
@@ -616,11 +616,11 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def switch_theme(self, theme: str) -> None:
         """Apply a theme and save it for the next start, or else show how to make it permanent."""
         self.apply_theme(theme)
-        may_save = not (self.state.settings.look.is_theme_configured or terminal.is_served())
+        may_save = not (self.state.settings.appearance.is_theme_configured or terminal.is_served())
         if may_save and save_theme(theme):
-            self.remark(f"Theme: {theme}.")
+            self.show_feedback(f"Theme: {theme}.")
         else:
-            self.remark(f'Theme: {theme}. To keep it, set theme = "{theme}" in config.toml.')
+            self.show_feedback(f'Theme: {theme}. To keep it, set theme = "{theme}" in config.toml.')
 
     def show_help(self) -> None:
         """Open the help page for the current view."""
@@ -630,7 +630,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def capture_screen(self) -> None:
         """Save the screen as SVG and text files, and report the result."""
-        self.remark(save_screenshot(self, self.page_stack.here.screen, self.state.now()))
+        self.show_feedback(save_screenshot(self, self.page_stack.here.screen, self.state.now()))
 
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         return palette_entries(self.dispatch)
@@ -693,22 +693,24 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def _notify_threadsafe(self, message: str) -> None:
         """Queue a notification from another thread."""
-        self.post_message(Say(message))
+        self.post_message(ShowNotification(message))
 
-    @on(Say)
-    def _handle_notification(self, event: Say) -> None:
+    @on(ShowNotification)
+    def _handle_notification(self, event: ShowNotification) -> None:
         """Show the notification carried by the event."""
         if event.needs_attention:
-            self.refuse(event.sentence, was_made=True)
+            self.refuse(event.message, was_made=True)
         else:
-            self.say(event.sentence)
+            self.show_notification(event.message)
 
     @on(TaskFailed)
     def _handle_task_failed(self, event: TaskFailed) -> None:
         """Log an unexpected error from a view's task and notify the user."""
-        self.say(unexpected_errors.log_unexpected_error(event.error, "a view"))
+        self.show_notification(unexpected_errors.log_unexpected_error(event.error, "a view"))
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         """Log a failed worker's error and notify the user."""
         if event.state is WorkerState.ERROR and event.worker.error is not None:
-            self.say(unexpected_errors.log_unexpected_error(event.worker.error, event.worker.group))
+            self.show_notification(
+                unexpected_errors.log_unexpected_error(event.worker.error, event.worker.group)
+            )

@@ -61,6 +61,6 @@ class DialogMixin(OrderedKeysApp[Any], NotifyingApp):
         if is_escape and self._opening is not None and self.holds_keys() and self.discard_queued_text():
             self._opening.cancel()
             self._opening = None
-            self.remark("Cancelled.")
+            self.show_feedback("Cancelled.")
             return
         await super().on_event(event)

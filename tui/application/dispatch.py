@@ -71,10 +71,10 @@ class CommandHost(Protocol):
     def repaint(self) -> None: ...
     def show_help(self) -> None: ...
     def open_filter(self) -> None: ...
-    def remark(self, sentence: str) -> None:
+    def show_feedback(self, message: str) -> None:
         """Show brief feedback for a command, replacing the previous feedback."""
 
-    def refuse(self, sentence: str) -> None:
+    def refuse(self, message: str) -> None:
         """Show an error notification that explains why a command did not run."""
 
     def switch_theme(self, theme: str) -> None: ...
@@ -159,7 +159,7 @@ class CommandDispatcher:
     def explain_inactive_key(self, name: str) -> None:
         """Say why the key of a command does nothing here."""
         if (reason := unavailable_reason(self._host, BY_NAME[name])) is not None:
-            self._host.remark(reason)
+            self._host.show_feedback(reason)
 
     async def run(self, name: str) -> None:
         """Run a command from its key or the palette, or show why it cannot run."""
@@ -197,7 +197,7 @@ class CommandDispatcher:
         elif (
             tail := self._host.state.tail
         ) and name in tail.commands() - self._host.pages.view.offered_commands():
-            self._host.remark(tail.run_command(name))
+            self._host.show_feedback(tail.run_command(name))
             self._host.show_all()
         else:
             view = self._host.pages.view
@@ -278,7 +278,7 @@ class CommandDispatcher:
                 host.refuse(not_available_message(host, command))
             else:
                 await self.go(Location(where.screen))
-                host.remark(usage_instructions(command, self.keymap))
+                host.show_feedback(usage_instructions(command, self.keymap))
 
         return show_guidance
 
@@ -313,7 +313,7 @@ class CommandDispatcher:
             case "theme" if argument:
                 self._host.switch_theme(resolve_theme(argument))
             case "seek":
-                self._host.remark(seek(self._host.state, argument))
+                self._host.show_feedback(seek(self._host.state, argument))
             case "earlier":
                 await self._open_recording(argument)
             case _ if command.opens_dialog:
@@ -327,7 +327,7 @@ class CommandDispatcher:
             case "put-off":
                 self._snooze_problem(argument)
             case _ if command.is_local and command.argument.is_required:
-                self._host.remark(self._host.pages.view.run_with_argument(command.name, argument))
+                self._host.show_feedback(self._host.pages.view.run_with_argument(command.name, argument))
             case _:
                 await self._execute(command.name)
                 if argument:
@@ -367,7 +367,7 @@ class CommandDispatcher:
         else:
             stack.go(place)
         await self._show(place)
-        if SCREENS[place.screen].begins_anew:
+        if SCREENS[place.screen].starts_fresh:
             self._host.pages.view.run_command("begin")
 
     async def _show(self, place: Location) -> None:
@@ -415,7 +415,7 @@ class CommandDispatcher:
         if self._host.page_stack.swap():
             await self._show(self._host.page_stack.here)
         else:
-            self._host.remark("No other screen has been opened yet.")
+            self._host.show_feedback("No other screen has been opened yet.")
 
     async def _quit(self) -> None:
         """Go back if possible. Otherwise, leave a nested replay or exit the application."""
@@ -452,14 +452,14 @@ class CommandDispatcher:
         state = self._host.state
         state.times = state.times.toggled()
         self._host.show_all()
-        self._host.remark(f"Times are shown in {state.times.name}.")
+        self._host.show_feedback(f"Times are shown in {state.times.name}.")
 
     def _toggle_shared_scale(self) -> None:
         """Switch sparklines between a shared scale and individual scales."""
         state = self._host.state
         state.has_common_scale = not state.has_common_scale
         self._host.show_all()
-        self._host.remark(
+        self._host.show_feedback(
             "All sparklines now share one scale."
             if state.has_common_scale
             else "Each sparkline now has its own scale."
@@ -476,7 +476,7 @@ class CommandDispatcher:
         self._host.state.refresh()
         self._host.pages.view.run_command("refresh")
         backfill = self._host.state.past_traffic.refresh(self._host.state.clock_ms())
-        self._host.remark(f"Refreshing. {backfill}" if backfill else "Refreshing.")
+        self._host.show_feedback(f"Refreshing. {backfill}" if backfill else "Refreshing.")
 
     def _read_configs(self) -> None:
         """Read the topic configs once, through a broker if ZooKeeper is out of reach."""
@@ -484,7 +484,7 @@ class CommandDispatcher:
 
         async def read() -> None:
             if message := await run_on_feed(state.feed, lambda cluster: cluster.read_configs()):
-                self._host.remark(message)
+                self._host.show_feedback(message)
             state.refresh()
 
         self._host.pages.view.run_worker(read(), exit_on_error=False)
@@ -498,10 +498,10 @@ class CommandDispatcher:
 
         async def end_outage() -> None:
             if await run_on_feed(state.feed, lambda cluster: cluster.retry_zookeeper()):
-                self._host.remark(OUTAGE_ENDED)
+                self._host.show_feedback(OUTAGE_ENDED)
                 state.refresh()
 
-        self._host.remark(allow_retry(state.snapshot.cluster_id))
+        self._host.show_feedback(allow_retry(state.snapshot.cluster_id))
         state.refresh()
         self._host.pages.view.run_worker(end_outage(), exit_on_error=False)
 
@@ -509,14 +509,14 @@ class CommandDispatcher:
         """Scale the replay speed, the view's own rate or the refresh interval. A factor above 1 slows it down."""
         if self._host.state.player is not None:
             speed = self._host.state.player.scale_speed(1 / factor)
-            self._host.remark(f"Replay speed: {speed:g}x.")
+            self._host.show_feedback(f"Replay speed: {speed:g}x.")
             return
         message = self._host.pages.view.change_pace(factor)
         if message is not None:
-            self._host.remark(message)
+            self._host.show_feedback(message)
             return
         pace = self._host.state.set_pace(factor)
-        self._host.remark(f"Refresh rate: {_format_pace(pace)}.")
+        self._host.show_feedback(f"Refresh rate: {_format_pace(pace)}.")
 
     def _copy_selection(self) -> None:
         """Copy the view's selected text to the clipboard and confirm it."""
@@ -533,7 +533,7 @@ class CommandDispatcher:
         if text:
             self._host.copy_to_clipboard(text)
             hint = f"  (press {state.key('copy')} again for only the {view.clipboard_name_label})"
-            self._host.remark(copy_confirmation(text) + (hint if name and name != text else ""))
+            self._host.show_feedback(copy_confirmation(text) + (hint if name and name != text else ""))
 
     def _snooze_problem(self, duration: str = "") -> None:
         """Snooze the selected problem for a duration, or toggle its snooze if no duration is given.
@@ -544,7 +544,7 @@ class CommandDispatcher:
         if (reason := unavailable_reason(self._host, BY_NAME["put-off"])) is not None:
             raise CommandError(reason)
         if duration:
-            self._host.remark(self._host.pages.view.run_with_argument("put-off", duration))
+            self._host.show_feedback(self._host.pages.view.run_with_argument("put-off", duration))
         else:
             self._host.pages.view.run_command("put-off")
         self._host.show_all()

@@ -24,7 +24,7 @@ class HeartbeatHost(Protocol):
     def leave(self, code: int) -> None:
         """Exit the application with the given code."""
 
-    def say(self, sentence: str) -> None:
+    def show_notification(self, message: str) -> None:
         """Show a transient notification."""
 
     def tick(self) -> None:
@@ -47,7 +47,7 @@ class Heartbeat:
             for number, code in terminal.CODE_OF_SIGNAL.items():
                 # Without these handlers, Textual dies immediately and leaves the alternate screen on and echo off.
                 self._loop.add_signal_handler(number, self._handle_signal, code)
-        unexpected_errors.install_error_handlers(self._loop, app.say)
+        unexpected_errors.install_error_handlers(self._loop, app.show_notification)
 
     def _handle_signal(self, code: int) -> None:
         """Exit the application with the signal's code, or end the process immediately if the terminal is gone."""

@@ -27,16 +27,16 @@ class NotifyingApp(App[Any]):
 
     _last_hint = ""
 
-    def say(self, sentence: str) -> None:
+    def show_notification(self, message: str) -> None:
         """Show a transient notification, unless the same text is already visible."""
-        text = safe(sentence)
+        text = safe(message)
         if not self._is_notification_visible(text):
             self.notify(text, timeout=TRANSIENT_TIMEOUT_S, markup=False)
 
     @contextmanager
-    def progress_notification(self, sentence: str) -> Iterator[None]:
+    def progress_notification(self, message: str) -> Iterator[None]:
         """Show a notification for the duration of the `with` block."""
-        text = safe(sentence)
+        text = safe(message)
         self.notify(
             text,
             timeout=PERSISTENT_TIMEOUT_S if hasattr(self, "_unnotify") else TRANSIENT_TIMEOUT_S,
@@ -54,20 +54,20 @@ class NotifyingApp(App[Any]):
             if notification.message == text:
                 self._unnotify(notification)
 
-    def remark(self, sentence: str) -> None:
+    def show_feedback(self, message: str) -> None:
         """Show brief feedback for a key press, replacing the previous feedback."""
-        text = safe(sentence)
+        text = safe(message)
         if self._last_hint != text:
             self._dismiss_notification(self._last_hint)
         self._last_hint = text
-        self.say(sentence)
+        self.show_notification(message)
 
-    def refuse(self, sentence: str, *, was_made: bool = False) -> None:
+    def refuse(self, message: str, *, was_made: bool = False) -> None:
         """Show a persistent error notification that explains why an action was not carried out.
 
         Set `was_made` if the change was applied but needs attention.
         """
-        text = safe(sentence)
+        text = safe(message)
         if not self._is_notification_visible(text):
             self.dismiss_refusals(younger_too=True)
             timeout_s = PERSISTENT_TIMEOUT_S if hasattr(self, "_unnotify") else 2 * TRANSIENT_TIMEOUT_S

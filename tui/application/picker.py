@@ -18,7 +18,7 @@ from ktui.tui.lists.rebuild import InputPriority
 from ktui.tui.subject import Kind, subject_of
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.choices import Choice, find_choices
-from ktui.tui.views.messages import Say
+from ktui.tui.views.messages import ShowNotification
 from ktui.tui.views.view import View
 from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.forms.dialog import Dialog
@@ -36,7 +36,7 @@ async def pick_location(view: View, command: str) -> Location | None:
     kind = Kind.TOPIC if subject.nearest(Kind.GROUP) is None else Kind.PARTITION
     choices = await InputPriority(view).run(find_choices(command, subject, view.cluster_state))
     if not choices:
-        view.post_message(Say(f"No {kind} is known for this row."))
+        view.post_message(ShowNotification(f"No {kind} is known for this row."))
         return None
     if len(choices) == 1:
         return choices[0].location

@@ -34,14 +34,12 @@ def _create_replay_app(live: KtuiApp, past: OpenedRecording) -> KtuiApp:
 
     state = live.state
     screen = _root_screen(live)
-    state.feed.look_at_groups(NO_INTEREST)
+    state.feed.set_group_interest(NO_INTEREST)
     keys = (
         f"Press {state.key('pause')} to play or {state.key('quit')} to return to the live console. Use :seek to "
         "jump to a time."
     )
-    feed = ReplayFeed(
-        past.player, is_running=False, greeting=f"{past.remark or 'This is a recording.'} {keys}"
-    )
+    feed = ReplayFeed(past.player, is_running=False, greeting=f"{past.note or 'This is a recording.'} {keys}")
     settings = replace(
         _current_settings(live),
         is_read_only=True,
@@ -54,8 +52,8 @@ def _create_replay_app(live: KtuiApp, past: OpenedRecording) -> KtuiApp:
 def _current_settings(app: KtuiApp) -> ConsoleSettings:
     """Return the application's settings with the theme and time zone that the user has chosen since startup."""
     settings = app.state.settings
-    appearance = replace(settings.look, theme=app.theme)
-    return replace(settings, look=appearance, uses_utc=app.state.times.is_utc, first_topic=None)
+    appearance = replace(settings.appearance, theme=app.theme)
+    return replace(settings, appearance=appearance, uses_utc=app.state.times.is_utc, first_topic=None)
 
 
 def _root_screen(app: KtuiApp) -> str:

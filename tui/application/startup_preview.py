@@ -55,24 +55,24 @@ class StartupPreview:
     """A renderer that draws the header and topic list once, before Textual has loaded."""
 
     def __init__(
-        self, surroundings: HeaderContext, size: tuple[int, int], *, has_topics: bool, has_colours: bool
+        self, header_context: HeaderContext, size: tuple[int, int], *, has_topics: bool, has_colours: bool
     ) -> None:
         """Set up the preview. `has_topics` means that the console opens on the topic list, so the list is drawn
         below the header.
         """
-        self._header_context = surroundings
+        self._header_context = header_context
         self._settings: ConsoleSettings | None = None
         self._columns, self._rows = size
         self._has_topics = has_topics
         self._has_colours = has_colours
         self._is_drawn = threading.Event()
 
-    def take(self, picture: ClusterState) -> None:
+    def take(self, state: ClusterState) -> None:
         """Draw the first cluster state that has both topics and brokers. This runs on the feed's thread."""
-        is_complete = picture.snapshot.is_loaded and picture.snapshot.brokers_loaded
+        is_complete = state.snapshot.is_loaded and state.snapshot.brokers_loaded
         if is_complete and not self._is_drawn.is_set():
             try:
-                draw(self._render_ansi(picture))
+                draw(self._render_ansi(state))
             finally:
                 self._is_drawn.set()
 

@@ -22,10 +22,10 @@ class VisibleTopics:
         topics = frozenset(view.visible_topics())
         if topics != self._topics:
             self._topics = topics
-            self._state.feed.look_at(topics)
+            self._state.feed.set_visible_topics(topics)
         drawn = () if self._state.is_paused else view.sparkline_topics()
         self._state.past_traffic.set_visible_topics(drawn, self._state.clock_ms())
         groups = NO_INTEREST if self._state.is_paused else view.wanted_groups()
         if groups != self._groups:
             self._groups = groups
-            self._state.feed.look_at_groups(groups)
+            self._state.feed.set_group_interest(groups)

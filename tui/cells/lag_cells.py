@@ -234,15 +234,17 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
 
 def _has_left(detail: GroupDetail) -> bool:
     """Return whether a group's members are gone, and no consumer without membership has taken over."""
-    if detail.manned_at is None or detail.standby_of is not None or has_members(detail):
+    if detail.last_member_at is None or detail.standby_of is not None or has_members(detail):
         return False
-    return (detail.read_at or 0.0) - detail.manned_at < _TREND_MEMORY_S or detail.status is LagStatus.STOPPED
+    return (
+        detail.read_at or 0.0
+    ) - detail.last_member_at < _TREND_MEMORY_S or detail.status is LagStatus.STOPPED
 
 
 def _is_catching_up(seen: GroupDetail | GroupPartition) -> bool:
     """Return whether the lag is shrinking and offsets still advance. The trend outlasts consumers that have died."""
     parts = (seen.parts or ()) if isinstance(seen, GroupDetail) else (seen,)
-    stalls = (part.standing for part in parts if part.lag)
+    stalls = (part.stall for part in parts if part.lag)
     return (seen.trend or 0) < 0 and any(
         stall is None or stall.for_s < 2 * max(_DEFAULT_COMMIT_INTERVAL_S, stall.paused_s or 0.0)
         for stall in stalls

@@ -108,7 +108,7 @@ def _plan_document(plan: ChangePlan) -> dict[str, object]:
         "warnings": (*plan.profile_notices, *plan.warnings),
         "harms": harm_documents(plan.harms),
         "confirm": plan.confirmation.expected if plan.confirmation.is_typed else None,
-        "refusals": [refusal.sentence for refusal in plan.refusals],
+        "refusals": [refusal.message for refusal in plan.refusals],
         "undo": plan.undo,
     }
 
@@ -116,7 +116,7 @@ def _plan_document(plan: ChangePlan) -> dict[str, object]:
 def _outcome_document(plan: ChangePlan, result: ChangeOutcome | BaseException) -> dict[str, object]:
     if not isinstance(result, BaseException):
         state = "unchanged" if plan.changes_nothing and result.is_done else result.state.value
-        return {"state": state, "message": result.sentence, "notes": result.notes}
+        return {"state": state, "message": result.message, "notes": result.notes}
     if not is_unapplied(result):
         state = "unknown"
     else:

@@ -67,7 +67,7 @@ def _run_picker(
         [*first, *picker_entries(config, current)],
         file=config.path,
         taken=frozenset(config.profiles),
-        look=resolve_appearance(config),
+        appearance=resolve_appearance(config),
         via=via,
     )
     show_interruptions(app)

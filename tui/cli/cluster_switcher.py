@@ -143,7 +143,7 @@ class ClusterSwitcher:
         )
         appearance = resolve_appearance(known.config)
         app = ClustersApp(
-            known, self._list_position, look=appearance, has_way_back=has_way_back, sentence=message
+            known, self._list_position, appearance=appearance, has_way_back=has_way_back, message=message
         )
         show_interruptions(app)
         action = app.run()

@@ -225,7 +225,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         backfills=target.backfills,
         remembers=not terminal.is_served(),  # A browser's visitors must not share a history.
         via=target.via,
-        look=resolve_appearance(config),
+        appearance=resolve_appearance(config),
         target=target,
     )
 

@@ -41,7 +41,7 @@ _MEANINGS: Final = {
     ClusterHealth.AMBER: "warning: at risk from another failure, or getting worse",
     ClusterHealth.SILENT: "not responding, or authentication required",
     ClusterHealth.PARTLY_KNOWN: "no problems found, but some checks were not possible",
-    ClusterHealth.WELL: "healthy (2h+ means for at least two hours)",
+    ClusterHealth.HEALTHY: "healthy (2h+ means for at least two hours)",
 }
 _KEYS: Final = {
     "enter": "open the cluster (:clusters returns to this list)",
@@ -62,10 +62,10 @@ _MAX_REDRAW_INTERVAL_S: Final = 4.0
 _QUIT_COMMANDS: Final = ("q", "quit")
 _SORT_KEYS: Final[Mapping[str, Callable[[ClusterSummary], Any]]] = {
     "": worst_first,
-    "by name": lambda glance: glance.name,
-    "busiest first": lambda glance: (
-        -((glance.is_answering and split_produce_rate(glance.picture.rates).by_applications) or 0.0),
-        glance.name,
+    "by name": lambda summary: summary.name,
+    "busiest first": lambda summary: (
+        -((summary.is_responding and split_produce_rate(summary.state.rates).by_applications) or 0.0),
+        summary.name,
     ),
 }
 _HINTS: Final = (
@@ -152,16 +152,16 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
         known: KnownClusters,
         place: ClusterListState,
         *,
-        look: ConsoleAppearance | None = None,
+        appearance: ConsoleAppearance | None = None,
         has_way_back: bool = False,
-        sentence: str = "",
+        message: str = "",
     ) -> None:
-        """Create the app. `sentence` is an error message that explains why the previous action failed."""
-        super().__init__(look or ConsoleAppearance())
+        """Create the app. `message` is an error message that explains why the previous action failed."""
+        super().__init__(appearance or ConsoleAppearance())
         self._known = known
         self._list_state = place
         self._has_way_back = has_way_back
-        self._error_message = sentence
+        self._error_message = message
         self._facts = ClusterListData((), (), None, 0.0, place.times, self._console_key)
         self._is_refresh_pending = False
         self._heartbeat: Heartbeat | None = None
@@ -231,7 +231,7 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
             hidden_count and f"{hidden_count} hidden",
         )
         self._facts = replace(
-            facts, shown=shown, selected=selected, remarks=[str(note) for note in notes if note]
+            facts, shown=shown, selected=selected, notes=[str(note) for note in notes if note]
         )
         width, height = self._board.size
         if width and height:
@@ -330,7 +330,7 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
             self._known.hide(name)
             has_profile = name in self._known.config.profiles
             hint = " To hide it permanently, set all_clusters = false in its profile." if has_profile else ""
-            self.remark(f"{name} is hidden until ktui exits.{hint}")
+            self.show_feedback(f"{name} is hidden until ktui exits.{hint}")
             self._refresh_summaries()
 
     def action_others(self) -> None:
@@ -350,7 +350,7 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
         """
         for name, cluster in self._known.by_name.items():
             cluster.refresh(with_login=name == self._facts.selected)
-        self.remark("Refreshing all clusters.")
+        self.show_feedback("Refreshing all clusters.")
 
     def action_copy(self) -> None:
         """Copy the listed clusters and their status to the clipboard as text."""
@@ -362,7 +362,7 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
             for summary in facts.shown
         ]
         self.copy_to_clipboard("\n".join((facts.times.full(facts.now), *lines)))
-        self.remark("Copied the list.")
+        self.show_feedback("Copied the list.")
 
     def action_utc(self) -> None:
         """Toggle between local time and UTC."""

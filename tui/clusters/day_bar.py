@@ -18,7 +18,7 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 _CELLS: Final = {
     None: TextRun("·", Tone.RULE),
     HealthState.PARTLY_KNOWN: TextRun("╌", Tone.MUTED),
-    HealthState.WELL: TextRun("─", Tone.GOOD),
+    HealthState.HEALTHY: TextRun("─", Tone.GOOD),
     HealthState.BLIND: TextRun("·", Tone.NORMAL),
     HealthState.AMBER: TextRun("━", Tone.WARN),
     HealthState.RED: TextRun("━", Tone.BAD),
@@ -26,7 +26,7 @@ _CELLS: Final = {
 """The cell for each state. If several states share a cell, the one listed last wins. None means not observed."""
 _WEIGHT: Final = {state: weight for weight, state in enumerate(_CELLS)}
 LEGEND: Final[Line] = (
-    _CELLS[HealthState.RED], TextRun(" problem   ", Tone.MUTED), _CELLS[HealthState.WELL],
+    _CELLS[HealthState.RED], TextRun(" problem   ", Tone.MUTED), _CELLS[HealthState.HEALTHY],
     TextRun(" healthy   ╌ partial data   · unknown", Tone.MUTED),
 )  # fmt: skip
 _LABEL_CELLS: Final = 9
@@ -47,15 +47,15 @@ def day_bar(summary: ClusterSummary, now: float, width: int) -> Line:
         end = min(until, now)
         for cell in range(max(0, int(begin // step_s) - first), int(end // step_s) - first + 1):
             states[cell] = max(states[cell], state, key=_WEIGHT.__getitem__)
-            if state is HealthState.WELL:  # Count time that both histories cover only once.
+            if state is HealthState.HEALTHY:  # Count time that both histories cover only once.
                 cell_start = (first + cell) * step_s
                 healthy_s[cell] += max(
                     0.0, min(end, cell_start + step_s) - max(begin, cell_start, healthy_until)
                 )
-        healthy_until = max(healthy_until, end) if state is HealthState.WELL else healthy_until
+        healthy_until = max(healthy_until, end) if state is HealthState.HEALTHY else healthy_until
     for cell, observed_s in enumerate(healthy_s):
         if (
-            states[cell] is HealthState.WELL
+            states[cell] is HealthState.HEALTHY
             and min(step_s, now - (first + cell) * step_s) - observed_s > MAX_GAP_S
         ):
             states[cell] = HealthState.PARTLY_KNOWN
@@ -71,8 +71,7 @@ def _health_intervals(summary: ClusterSummary, now: float) -> Iterator[tuple[flo
     for day in (summary.watcher, summary.day):
         current = day.current(now)
         yield from (
-            (period.since, now if period is current else period.until, period.state)
-            for period in day.stretches
+            (period.since, now if period is current else period.until, period.state) for period in day.periods
         )
     # The cluster may report that a problem began before either history did.
     worst = summary.worst

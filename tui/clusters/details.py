@@ -44,7 +44,7 @@ def cluster_panel(
     step = _next_step_line(summary, key)
     footer = [*((day,) if day else ()), *(((TextRun("Next: ", Tone.TITLE), *step),) if step else ())]
     body_rows = max(0, rows - len(footer))
-    if summary.is_answering:
+    if summary.is_responding:
         body = [_figures_line(summary), *_other_problem_lines(summary, body_rows // 2)]
         body += _recent_event_lines(summary, times, now, body_rows - len(body))
     else:
@@ -84,10 +84,10 @@ def _recent_event_lines(
     summary: ClusterSummary, times: TimeFormatter, now: float, limit: int
 ) -> Iterator[Line]:
     """Yield a line for each of the cluster's last `limit` event groups, or a note that there were no events."""
-    timeline = summary.picture.timeline
-    if limit > 0 and not timeline.stories and timeline.since is not None:
+    timeline = summary.state.timeline
+    if limit > 0 and not timeline.groups and timeline.since is not None:
         yield (TextRun(f"No events since {times.short(timeline.since, now)}.", Tone.MUTED),)
-    for group in timeline.stories[-limit:] if limit > 0 else ():
+    for group in timeline.groups[-limit:] if limit > 0 else ():
         effects = ", ".join(filter(None, (describe_consequences(group), describe_outcome(group, now))))
         time_label = TextRun(f"{times.short(group.started_at, now):<10}", Tone.MUTED)
         yield (
@@ -100,7 +100,7 @@ def _recent_event_lines(
 def _next_step_line(summary: ClusterSummary, key: KeyLookup) -> Line:
     """Return the suggested next step for a cluster, including the keys that open its console, or an empty line."""
     worst = summary.worst
-    if summary.told is not None:
+    if summary.reported_period is not None:
         return ()
     if worst is not None:
         if worst.next is SuggestedAction.WAIT or next_step(worst).command is None:
@@ -108,7 +108,7 @@ def _next_step_line(summary: ClusterSummary, key: KeyLookup) -> Line:
         first = (TextRun("enter", Tone.KEY), TextRun(", then "), TextRun(key("problems"), Tone.KEY))
         return (
             first
-            if worst.next is SuggestedAction.LOOK
+            if worst.next is SuggestedAction.INVESTIGATE
             else (*first, TextRun(", then "), *next_step_phrase(worst, key))
         )
     if summary.health in (ClusterHealth.SILENT, ClusterHealth.BAD_PROFILE):

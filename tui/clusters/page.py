@@ -45,7 +45,7 @@ class ClusterListData:
     times: TimeFormatter
     key: KeyLookup
     """A function that returns the console's key for a command."""
-    remarks: Sequence[str] = ()
+    notes: Sequence[str] = ()
     """The notes next to the title: the filter, the sort order and the number of hidden clusters."""
 
     @property
@@ -133,7 +133,7 @@ def _title_line(facts: ClusterListData, width: int) -> Line:
     """Return the title line with the health counts and the time. The counts ignore the filter."""
     everything = facts.everything
     left: Line = (TextRun(counted(len(everything), "cluster"), Tone.TITLE),)
-    left += tuple(TextRun(f"   {note}", Tone.MUTED) for note in facts.remarks)
+    left += tuple(TextRun(f"   {note}", Tone.MUTED) for note in facts.notes)
     right: list[TextRun] = []
     if unhealthy := [summary.health for summary in everything if summary.needs_attention]:
         text = f"{len(unhealthy)} {'needs' if len(unhealthy) == 1 else 'need'} attention   "
@@ -142,7 +142,7 @@ def _title_line(facts: ClusterListData, width: int) -> Line:
         ClusterHealth.SILENT <= summary.health <= ClusterHealth.NEEDS_LOGIN for summary in everything
     ):
         right.append(TextRun(f"{unknown} unknown   "))
-    if everything and all(summary.health is ClusterHealth.WELL for summary in everything):
+    if everything and all(summary.health is ClusterHealth.HEALTHY for summary in everything):
         right.append(TextRun("all healthy   ", Tone.GOOD))
     if width >= WIDE_LAYOUT_WIDTH:
         right.append(TextRun(f"polled every {PERIOD_S:g}s   ", Tone.MUTED))

@@ -35,9 +35,9 @@ _SPARK_CELLS: Final = 15
 _UNKNOWN_CELL: Final = TextRun(UNKNOWN, Tone.MUTED)
 
 
-def name_width(glances: Sequence[ClusterSummary], width: int) -> int:
+def name_width(summaries: Sequence[ClusterSummary], width: int) -> int:
     """Return the width of the longest cluster name, capped at a fifth of the screen width."""
-    return min(max((text_width(safe(summary.name)) for summary in glances), default=0), width // 5)
+    return min(max((text_width(safe(summary.name)) for summary in summaries), default=0), width // 5)
 
 
 def columns(names: int, width: int, *, with_day: bool) -> tuple[PlacedColumn, ...]:
@@ -113,11 +113,11 @@ def figures(summary: ClusterSummary) -> Mapping[str, TextRun]:
     """Return a cluster's statistics cells by column key. If it is not responding, only its Kafka version and
     mode are shown.
     """
-    snapshot = summary.picture.snapshot
-    if not summary.is_answering:
+    snapshot = summary.state.snapshot
+    if not summary.is_responding:
         unknown = dict.fromkeys(("brokers", "quorum", "partitions", "groups", "rate", "disk"), _UNKNOWN_CELL)
         return {**unknown, "kafka": _version_cell(snapshot)}
-    up = count_brokers_up(snapshot, summary.picture.problems.problems)
+    up = count_brokers_up(snapshot, summary.state.problems.problems)
     return {
         "brokers": TextRun(
             f"{up}/{len(snapshot.brokers)}", Tone.NORMAL if up == len(snapshot.brokers) else Tone.WARN
@@ -125,7 +125,7 @@ def figures(summary: ClusterSummary) -> Mapping[str, TextRun]:
         "quorum": _quorum_cell(snapshot),
         "partitions": _partitions_cell(snapshot),
         "groups": _groups_cell(summary),
-        "rate": TextRun(rate(split_produce_rate(summary.picture.rates).by_applications)),
+        "rate": TextRun(rate(split_produce_rate(summary.state.rates).by_applications)),
         "disk": _disk_cell(summary),
         "kafka": _version_cell(snapshot),
     }
@@ -155,8 +155,8 @@ def _partitions_cell(snapshot: ClusterSnapshot) -> TextRun:
     count = number(snapshot.topics.partition_count)
     if stopped := health.offline + health.under_min_isr:
         return _affected_count_cell(stopped, Severity.RED, count)
-    if health.troubled:
-        return _affected_count_cell(health.troubled, Severity.AMBER, count)
+    if health.unhealthy:
+        return _affected_count_cell(health.unhealthy, Severity.AMBER, count)
     if not (snapshot.knows_min_isr_counts and snapshot.knows_replicas):
         return TextRun(f"{UNKNOWN} of {count}", Tone.MUTED)
     return _UNKNOWN_CELL if health.not_loaded else TextRun(f"{count} ok", Tone.MUTED)
@@ -164,10 +164,10 @@ def _partitions_cell(snapshot: ClusterSnapshot) -> TextRun:
 
 def _groups_cell(summary: ClusterSummary) -> TextRun:
     """Return the cell with the consumer group count, and with the number of groups that have problems."""
-    groups = summary.picture.groups
+    groups = summary.state.groups
     problems = summary.problems.of(*GROUP_PROBLEM_KINDS)
     count = number(len(groups.by_name))
-    topics = summary.picture.snapshot.topics
+    topics = summary.state.snapshot.topics
     if blocked := {name for name, detail in groups.details.items() if offline_in(detail, topics)}:
         return _affected_count_cell(
             len(blocked | {each.about.group for each in problems}), Severity.RED, count
@@ -195,7 +195,7 @@ def _disk_cell(summary: ClusterSummary) -> TextRun:
     """Return the cell with the usage of the cluster's fullest log directory as a percentage."""
     used = [
         1 - directory.usable_bytes / directory.total_bytes
-        for directories in summary.picture.snapshot.sizes.directories.values()
+        for directories in summary.state.snapshot.sizes.directories.values()
         for directory in directories
         if directory.total_bytes and directory.usable_bytes is not None
     ]

@@ -25,7 +25,7 @@ HEALTH_SYMBOLS: Final = {
     ClusterHealth.NEEDS_LOGIN: TextRun(UNKNOWN, Tone.MUTED),
     ClusterHealth.CONNECTING: TextRun(NOT_YET, Tone.MUTED),
     ClusterHealth.PARTLY_KNOWN: TextRun(NOT_YET),
-    ClusterHealth.WELL: TextRun(OK_SYMBOL, Tone.GOOD),
+    ClusterHealth.HEALTHY: TextRun(OK_SYMBOL, Tone.GOOD),
 }
 LOGIN_PROMPT: Final = "press enter to log in"
 _MIN_DURATION_S: Final = 60.0
@@ -39,8 +39,10 @@ def status_line(summary: ClusterSummary, times: TimeFormatter, now: float, width
     """
     tone = HEALTH_SYMBOLS[summary.health].tone
     duration = _duration_suffix(summary, times, now)
-    if summary.told is not None:
-        return TextRun(safe(summary.told.summary or "problem reported"), tone), TextRun(duration, tone)
+    if summary.reported_period is not None:
+        return TextRun(safe(summary.reported_period.summary or "problem reported"), tone), TextRun(
+            duration, tone
+        )
     if summary.worst is not None:
         return (TextRun(fit_problem_title(summary.worst, width - text_width(duration)) + duration, tone),)
     match summary.health:
@@ -52,7 +54,7 @@ def status_line(summary: ClusterSummary, times: TimeFormatter, now: float, width
             return TextRun("healthy so far"), TextRun(
                 f" (unknown: {format_unknown_areas(summary.problems)})", Tone.MUTED
             )
-        case ClusterHealth.WELL:
+        case ClusterHealth.HEALTHY:
             snoozed_count = len(snoozed_root_problems(summary.problems))
             return (
                 TextRun(
@@ -61,7 +63,7 @@ def status_line(summary: ClusterSummary, times: TimeFormatter, now: float, width
                 ),
             )
         case _:
-            return (TextRun(f"{summary.trouble}{duration}"),)
+            return (TextRun(f"{summary.failure_label}{duration}"),)
 
 
 def _duration_suffix(summary: ClusterSummary, times: TimeFormatter, now: float) -> str:
@@ -74,7 +76,7 @@ def _duration_suffix(summary: ClusterSummary, times: TimeFormatter, now: float) 
         return ""
     if summary.health is ClusterHealth.SILENT and not is_at_least:
         return f" since {times.short(since, now)}"
-    if summary.health is ClusterHealth.WELL and now - since < _MIN_DURATION_S:
+    if summary.health is ClusterHealth.HEALTHY and now - since < _MIN_DURATION_S:
         return " again"
     lasted = f"{age(now - since)}{'+' if is_at_least else ''}"
     return f" ({lasted})" if summary.needs_attention else f" for {lasted}"
@@ -82,8 +84,10 @@ def _duration_suffix(summary: ClusterSummary, times: TimeFormatter, now: float) 
 
 def status_detail(summary: ClusterSummary) -> str:
     """Return the explanation that goes below a cluster's status, or an empty string if the cluster is healthy."""
-    if summary.told is not None:
-        return "reported by ktui watch" + (f"; {LOGIN_PROMPT}" if summary.trouble == NEEDS_LOGIN else "")
+    if summary.reported_period is not None:
+        return "reported by ktui watch" + (
+            f"; {LOGIN_PROMPT}" if summary.failure_label == NEEDS_LOGIN else ""
+        )
     if summary.worst is None:
         return safe(summary.reason) if summary.health <= ClusterHealth.BAD_PROFILE else ""
     impact = describe_effect(summary.worst.effect) or safe(summary.worst.reason or "")
@@ -99,12 +103,12 @@ def last_seen(summary: ClusterSummary, times: TimeFormatter, now: float) -> str:
     known = [
         period
         for day in (summary.day, summary.watcher)
-        for period in day.stretches
+        for period in day.periods
         if period.state is not HealthState.BLIND
     ]
     if not known:
         return ""
     last = max(known, key=lambda period: period.until)
-    labels = {HealthState.WELL: "healthy", HealthState.PARTLY_KNOWN: "no problems found (partial data)"}
+    labels = {HealthState.HEALTHY: "healthy", HealthState.PARTLY_KNOWN: "no problems found (partial data)"}
     description = labels.get(last.state) or safe(last.summary or "unhealthy")
     return f"Last seen {times.short(last.until, now)}: {description}."

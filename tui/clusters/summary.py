@@ -39,7 +39,7 @@ class ClusterHealth(IntEnum):
     CONNECTING = 5
     PARTLY_KNOWN = 6
     """No problems were found, but some checks were not possible."""
-    WELL = 7
+    HEALTHY = 7
 
 
 HISTORY_STATES: Final = {
@@ -47,7 +47,7 @@ HISTORY_STATES: Final = {
     ClusterHealth.AMBER: HealthState.AMBER,
     ClusterHealth.SILENT: HealthState.BLIND,
     ClusterHealth.PARTLY_KNOWN: HealthState.PARTLY_KNOWN,
-    ClusterHealth.WELL: HealthState.WELL,
+    ClusterHealth.HEALTHY: HealthState.HEALTHY,
 }
 """The state that the 24-hour history stores for each health value."""
 
@@ -61,20 +61,20 @@ class ClusterSummary:
     environment: str | None = None
     guard: str = ""
     """A label for the cluster's write protection, such as `read-only`."""
-    picture: ClusterState = field(default_factory=ClusterState)
-    """The last known cluster state. It is current only if `is_answering` is set."""
+    state: ClusterState = field(default_factory=ClusterState)
+    """The last known cluster state. It is current only if `is_responding` is set."""
     problems: ProblemsSnapshot = field(default_factory=lambda: ClusterState().problems)
     """The cluster's problems, with the snoozed ones marked."""
-    is_answering: bool = False
-    trouble: str = ""
+    is_responding: bool = False
+    failure_label: str = ""
     """A short label for why the cluster cannot be checked, such as `not responding`."""
     reason: str = ""
-    """The full explanation of `trouble`."""
+    """The full explanation of `failure_label`."""
     day: HealthHistory = field(default_factory=HealthHistory)
     """The health history that this process has observed."""
     watcher: HealthHistory = field(default_factory=HealthHistory)
     """The health history that `ktui watch` has recorded."""
-    told: HealthPeriod | None = None
+    reported_period: HealthPeriod | None = None
     """A problem that `ktui watch` reports and that this process cannot see, or not yet."""
     hour: tuple[float | None, ...] = ()
     """The messages per second for each minute of the last hour, oldest first."""
@@ -82,7 +82,7 @@ class ClusterSummary:
     @property
     def worst(self) -> Problem | None:
         """Return the worst problem, or None if there is none or the cluster is not responding."""
-        return self.problems.worst if self.is_answering else None
+        return self.problems.worst if self.is_responding else None
 
     @property
     def needs_attention(self) -> bool:
@@ -94,7 +94,7 @@ def health_from_problems(problems: ProblemsSnapshot) -> ClusterHealth:
     """Return the health of a responding cluster, given its problems."""
     if problems.worst is not None:
         return ClusterHealth.RED if problems.worst.severity is Severity.RED else ClusterHealth.AMBER
-    return ClusterHealth.PARTLY_KNOWN if problems.not_known else ClusterHealth.WELL
+    return ClusterHealth.PARTLY_KNOWN if problems.not_known else ClusterHealth.HEALTHY
 
 
 def merge_watcher_history(summary: ClusterSummary, watcher: HealthHistory, now: float) -> ClusterSummary:
@@ -109,8 +109,8 @@ def merge_watcher_history(summary: ClusterSummary, watcher: HealthHistory, now: 
         or reported.key in summary.problems.by_key
     ):
         return summary
-    if summary.is_answering:
-        observed = summary.day.stretches
+    if summary.is_responding:
+        observed = summary.day.periods
         outage_ends = [period.until for period in observed if period.state is HealthState.BLIND]
         is_early = not observed or now - max(outage_ends, default=observed[0].since) < GROUP_WARMUP_S
         knows_more = is_early and (reported.key or "").partition(":")[0] in GROUP_PROBLEM_KINDS
@@ -118,7 +118,9 @@ def merge_watcher_history(summary: ClusterSummary, watcher: HealthHistory, now: 
         knows_more = summary.health is not ClusterHealth.SILENT
     health = ClusterHealth.RED if reported.state is HealthState.RED else ClusterHealth.AMBER
     return (
-        replace(summary, health=health, told=reported) if knows_more and health < summary.health else summary
+        replace(summary, health=health, reported_period=reported)
+        if knows_more and health < summary.health
+        else summary
     )
 
 
@@ -127,8 +129,10 @@ def health_since(summary: ClusterSummary, now: float) -> tuple[float | None, boo
 
     The time comes from the best source: the problem itself or one of the two histories.
     """
-    if summary.told is not None:
-        return state_began_at(summary.watcher, now, summary.told.state, summary.told.key) or (None, True)
+    if summary.reported_period is not None:
+        return state_began_at(
+            summary.watcher, now, summary.reported_period.state, summary.reported_period.key
+        ) or (None, True)
     worst = summary.worst
     state = HISTORY_STATES.get(summary.health)
     if worst is not None and not worst.is_at_least:
@@ -138,9 +142,9 @@ def health_since(summary: ClusterSummary, now: float) -> tuple[float | None, boo
     candidates += filter(
         None, (state_began_at(day, now, state, key) for day in (summary.day, summary.watcher))
     )
-    if worst is None and state is HealthState.WELL:
+    if worst is None and state is HealthState.HEALTHY:
         # Either history may contain a problem that the other missed.
-        recent = (period for day in (summary.day, summary.watcher) for period in day.stretches[-2:])
+        recent = (period for day in (summary.day, summary.watcher) for period in day.periods[-2:])
         ended = max(
             (period.until for period in recent if period.state in (HealthState.RED, HealthState.AMBER)),
             default=0.0,
@@ -163,10 +167,10 @@ def state_began_at(
     last = day.current(now)
     if last is None or last.state is not state or key not in (None, last.key):
         return None
-    before = day.stretches[-2] if len(day.stretches) > 1 else None
+    before = day.periods[-2] if len(day.periods) > 1 else None
     if before is None or before.until < last.since:
         return last.since, True
-    was_healthy = before.state is HealthState.WELL and before.until - before.since > INITIAL_POLL_S
+    was_healthy = before.state is HealthState.HEALTHY and before.until - before.since > INITIAL_POLL_S
     return last.since, key is not None and not was_healthy
 
 

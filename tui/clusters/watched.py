@@ -69,15 +69,15 @@ class WatchedCluster:
     """
 
     def __init__(
-        self, name: str, profile: Profile | None, on_news: Callable[[], None] = lambda: None
+        self, name: str, profile: Profile | None, on_update: Callable[[], None] = lambda: None
     ) -> None:
-        """Create the cluster without connecting. `on_news` is called on any thread when its health changes."""
+        """Create the cluster without connecting. `on_update` is called on any thread when its health changes."""
         self.name = name
         self.profile = profile
         self.feed: Feed | None = None
         self.among = 1
         """The number of clusters in the list."""
-        self._on_update = on_news
+        self._on_update = on_update
         self._summary = ClusterSummary(name)
         self._failure: AdapterError | None = None
         self._snoozed = SnoozedProblems(default_snooze_path())
@@ -101,7 +101,9 @@ class WatchedCluster:
             self._attempt_count += 1
             self._failure = None
             self._began_at = time.monotonic()
-            self._summary = replace(self._summary, health=ClusterHealth.CONNECTING, trouble="", reason="")
+            self._summary = replace(
+                self._summary, health=ClusterHealth.CONNECTING, failure_label="", reason=""
+            )
             work = partial(self._connect, self.profile, self._attempt_count)
             threading.Thread(target=work, name=f"open {self.name}", daemon=True).start()
 
@@ -139,7 +141,7 @@ class WatchedCluster:
             """Update the history periodically, because an unresponsive cluster publishes no new states."""
             while True:
                 await asyncio.sleep(SAVE_INTERVAL_S)
-                self._handle_state(feed, cluster.pictures.picture)
+                self._handle_state(feed, cluster.publisher.state)
 
         feed.submit(update_history)
 
@@ -151,7 +153,7 @@ class WatchedCluster:
             self.close()
             self._attach(feed)
         else:
-            feed.look_at_groups(NO_INTEREST)
+            feed.set_group_interest(NO_INTEREST)
             feed.retry_now()
             feed.pace(1.0)
 
@@ -170,9 +172,9 @@ class WatchedCluster:
             feed.lock.lock()
         if target.via is not None:
             target.via.disable_prompts()
-        feed.look_at(())
+        feed.set_visible_topics(())
         feed.pin(())
-        feed.look_at_groups(NO_INTEREST)
+        feed.set_group_interest(NO_INTEREST)
         self._snoozed = SnoozedProblems(default_snooze_path())
         self._is_lent = False
         self._is_slow = False
@@ -181,7 +183,7 @@ class WatchedCluster:
 
         async def handle_latest_state(cluster: LiveCluster) -> None:
             """Update the summary from the latest cluster state."""
-            self._handle_state(feed, cluster.pictures.picture)
+            self._handle_state(feed, cluster.publisher.state)
 
         feed.submit(handle_latest_state)
 
@@ -217,7 +219,7 @@ class WatchedCluster:
         problems = self._snoozed.apply_to(
             cluster_state.problems, cluster_state.snapshot.cluster_id or self.name
         )
-        summary = _evaluate_health(replace(before, picture=cluster_state, problems=problems), feed)
+        summary = _evaluate_health(replace(before, state=cluster_state, problems=problems), feed)
         worst = summary.worst
         if (state := HISTORY_STATES.get(summary.health)) is not None:
             problem_details = (None, None) if worst is None else (worst.key, problem_title(worst))
@@ -257,7 +259,7 @@ class WatchedCluster:
     def _update_hourly_rates(self, summary: ClusterSummary, now: float) -> tuple[float | None, ...]:
         """Record the current message rate, and return the rate for each minute of the last hour."""
         minute = int(now // 60)
-        rate = split_produce_rate(summary.picture.rates).by_applications if summary.is_answering else None
+        rate = split_produce_rate(summary.state.rates).by_applications if summary.is_responding else None
         if rate is not None:
             self._rates_by_minute[minute] = rate
         window = range(minute - HISTORY_MINUTES + 1, minute + 1)
@@ -270,16 +272,16 @@ class WatchedCluster:
 
     def _advance_initial_poll(self, feed: Feed, summary: ClusterSummary) -> None:
         """Poll at a console's rate and load the first groups until everything has been read once, then slow down."""
-        state = summary.picture
+        state = summary.state
         now = time.monotonic()
         if summary.health is ClusterHealth.CONNECTING:
             return
         self._first_response_at = self._first_response_at or now
-        is_over = not summary.is_answering or now - self._first_response_at > INITIAL_POLL_S
+        is_over = not summary.is_responding or now - self._first_response_at > INITIAL_POLL_S
         wanted = NO_INTEREST if is_over else unread_groups(state.groups)
         if wanted != self._wanted:
             self._wanted = wanted
-            feed.look_at_groups(wanted)
+            feed.set_group_interest(wanted)
         if is_over or (wanted.is_nothing and state.rates.per_s(CLUSTER) is not None):
             self._is_slow = True
             _slow_down(feed.cluster, self.among)
@@ -301,7 +303,7 @@ class WatchedCluster:
             ):
                 summary = (
                     summary
-                    if summary.picture.snapshot.brokers_loaded
+                    if summary.state.snapshot.brokers_loaded
                     else _mark_unresponsive(summary, "no response yet")
                 )
         elif self._failure is not None:
@@ -366,7 +368,7 @@ def _set_group_cycle(cluster: LiveCluster, cycle_s: float) -> None:
 
 def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:
     """Return the summary with its health derived from its problems and from whether the feed is still responding."""
-    snapshot = summary.picture.snapshot
+    snapshot = summary.state.snapshot
     via = feed.cluster.target.via
     error = feed.cluster.poll.last_error()
     last_response_at = feed.heard_at()
@@ -378,7 +380,7 @@ def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:
             failure = AUTHENTICATION_FAILED if error.kind.is_authentication else "wrong cluster"
         return _mark_unresponsive(summary, feed.last_error() or str(error), failure)
     if snapshot.is_unanswered:  # The cluster responds again, but its new state is not ready yet.
-        return replace(summary, is_answering=False)
+        return replace(summary, is_responding=False)
     if (fault := snapshot.listener_fault) is not None:
         return _mark_unresponsive(
             summary, fault.reason, problem_title(next(check_cluster_unreachable(snapshot)))
@@ -387,15 +389,23 @@ def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:
         return _mark_unresponsive(summary, "the cluster has stopped responding")
     are_topics_reported = snapshot.is_loaded or any(fault.what == TOPICS for fault in snapshot.faults)
     if not (snapshot.brokers_loaded and are_topics_reported) and summary.problems.worst is None:
-        return replace(summary, health=ClusterHealth.CONNECTING, is_answering=False, trouble="", reason="")
+        return replace(
+            summary, health=ClusterHealth.CONNECTING, is_responding=False, failure_label="", reason=""
+        )
     return replace(
-        summary, health=health_from_problems(summary.problems), is_answering=True, trouble="", reason=""
+        summary,
+        health=health_from_problems(summary.problems),
+        is_responding=True,
+        failure_label="",
+        reason="",
     )
 
 
 def _mark_unresponsive(summary: ClusterSummary, reason: str, label: str = NOT_RESPONDING) -> ClusterSummary:
     """Return the summary marked as not responding, with the given reason."""
-    return replace(summary, health=ClusterHealth.SILENT, is_answering=False, trouble=label, reason=reason)
+    return replace(
+        summary, health=ClusterHealth.SILENT, is_responding=False, failure_label=label, reason=reason
+    )
 
 
 def _mark_open_failed(summary: ClusterSummary, error: AdapterError) -> ClusterSummary:
@@ -410,4 +420,4 @@ def _mark_open_failed(summary: ClusterSummary, error: AdapterError) -> ClusterSu
         if is_login
         else (ClusterHealth.BAD_PROFILE, "invalid profile")
     )
-    return replace(summary, health=health, is_answering=False, trouble=failure, reason=str(error))
+    return replace(summary, health=health, is_responding=False, failure_label=failure, reason=str(error))

@@ -53,10 +53,10 @@ class ConnectApp(ThemedApp[Choice]):
         *,
         file: Path,
         taken: frozenset[str],
-        look: ConsoleAppearance | None = None,
+        appearance: ConsoleAppearance | None = None,
         via: Tunnel | None = None,
     ) -> None:
-        super().__init__(look or ConsoleAppearance())
+        super().__init__(appearance or ConsoleAppearance())
         self._entries = tuple(entries)
         self._keep_choice = next(
             (entry.choice for entry in entries if isinstance(entry.choice, KeepCluster)), None

@@ -32,15 +32,15 @@ class FeedPort(Protocol):
     def screen(self) -> ScreenPriority:
         """Return the UI priority flag that the feed's long computations give way to."""
 
-    def start(self, on_picture: StateCallback, say: Callable[[str], None]) -> None:
-        """Start the feed. On its own thread, it calls `on_picture` with each new cluster state and `say` with
+    def start(self, on_state: StateCallback, on_notice: Callable[[str], None]) -> None:
+        """Start the feed. On its own thread, it calls `on_state` with each new cluster state and `on_notice` with
         messages for the user.
         """
 
     def stop(self, limit_s: float = 1.0) -> None:
         """Stop the feed, waiting at most `limit_s` seconds."""
 
-    def look_at(self, topics: Collection[str]) -> None:
+    def set_visible_topics(self, topics: Collection[str]) -> None:
         """Set the visible topics, which are polled more often."""
 
     def pin(self, topics: Sequence[str]) -> None:
@@ -67,7 +67,7 @@ class FeedPort(Protocol):
     def period_s(self) -> float:
         """Return the expected interval between updates, in seconds."""
 
-    def look_at_groups(self, wanted: GroupInterest) -> None:
+    def set_group_interest(self, wanted: GroupInterest) -> None:
         """Set which consumer group data to poll for the current view."""
 
     def submit(self, work: Callable[[LiveCluster], Awaitable[T]]) -> Future[T]:

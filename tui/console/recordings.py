@@ -21,7 +21,7 @@ class OpenedRecording:
     """A recording that is positioned at the requested time and ready to replay."""
 
     player: Player
-    remark: str = ""
+    note: str = ""
     """The message to show if the recording does not cover the requested time."""
 
 

@@ -68,7 +68,7 @@ class ConsoleSettings:
     """The local schema files for topics that do not use a registry."""
     via: Tunnel | None = None
     """The tunnel to the registry and all other services, if they are not reached directly."""
-    look: ConsoleAppearance = ConsoleAppearance()
+    appearance: ConsoleAppearance = ConsoleAppearance()
     can_switch: bool = False
     """Whether the user can switch to another cluster from the console."""
     leads_back: bool = False

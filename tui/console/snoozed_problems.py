@@ -60,14 +60,14 @@ class SnoozedProblems:
 
     def toggle(self, problem: Problem, now: float, for_s: float | None = None) -> None:
         """Snooze or unsnooze a problem. If `for_s` is given, always snooze it for that many seconds."""
-        if self._entries.pop(problem.key, None) is None or not problem.is_put_off or for_s:
+        if self._entries.pop(problem.key, None) is None or not problem.is_snoozed or for_s:
             end = {"until": now + for_s} if for_s else {}
             self._entries[problem.key] = {"severity": str(problem.severity), "at": now, **end}
         self._cache = (NOT_CHECKED, NOT_CHECKED)
         self._write({problem.key})
 
     def _mark_snoozed(self, view: ProblemsSnapshot) -> ProblemsSnapshot:
-        """Return the problems with `is_put_off` set on those that are snoozed or explained by a snoozed problem."""
+        """Return the problems with `is_snoozed` set on those that are snoozed or explained by a snoozed problem."""
         if not self._entries:
             return view
         marked: set[str] = set()
@@ -75,7 +75,7 @@ class SnoozedProblems:
         for problem in view.problems:  # A cause comes before the problems that it explains.
             if self._is_snoozed(problem) or problem.explained_by in marked:
                 marked.add(problem.key)
-                problem = replace(problem, is_put_off=True)
+                problem = replace(problem, is_snoozed=True)
             problems.append(problem)
         return ProblemsSnapshot(tuple(problems), view.not_known) if marked else view
 

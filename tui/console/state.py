@@ -101,16 +101,16 @@ class ConsoleState:
         self._paused_at: float | None = None
         self._last_response_before_pause: float | None = None
 
-    def take(self, picture: ClusterState) -> bool:
+    def take(self, state: ClusterState) -> bool:
         """Store a new cluster state, and return whether it is displayed, which it is unless the screen is paused."""
-        if self.player is None and picture.snapshot.cluster_id not in (None, self.newest.cluster_id):
-            self.settings = self.settings.for_cluster(picture.snapshot.cluster_id)
-        self._newest = picture
-        self.memory.follow(picture)
-        self.past_traffic.backfill_if_due(picture, self.clock_ms())
+        if self.player is None and state.snapshot.cluster_id not in (None, self.newest.cluster_id):
+            self.settings = self.settings.for_cluster(state.snapshot.cluster_id)
+        self._newest = state
+        self.memory.follow(state)
+        self.past_traffic.backfill_if_due(state, self.clock_ms())
         if self.is_paused:
             return False
-        self._show(picture)
+        self._show(state)
         return True
 
     def _show(self, state: ClusterState) -> None:
@@ -186,7 +186,7 @@ class ConsoleState:
     @property
     def glyphs(self) -> Glyphs:
         """Return the chart glyph set that the terminal supports: blocks or ASCII."""
-        return Glyphs.BLOCKS if self.settings.look.charset is Charset.UNICODE else Glyphs.ASCII
+        return Glyphs.BLOCKS if self.settings.appearance.charset is Charset.UNICODE else Glyphs.ASCII
 
     @property
     def is_paused(self) -> bool:

@@ -20,7 +20,7 @@ MAX_GAP_S: Final = 2.0
 class PendingState(NamedTuple):
     """A cluster state that the UI has not taken yet."""
 
-    picture: ClusterState
+    state: ClusterState
     is_only_later: bool
     """Whether only the time has changed since the last state that was taken."""
 
@@ -40,16 +40,16 @@ class StateMailbox:
         """The last state that was put, whether or not it was taken."""
         self._is_woken = False
 
-    def put(self, picture: ClusterState) -> None:
+    def put(self, state: ClusterState) -> None:
         """Replace the pending state, and wake the UI if more than the time has changed. Call this on the feed's
         thread.
         """
         last = self._last
-        self._last = picture
+        self._last = state
         pending = self._newest
-        is_idle = is_same_except_quorum(last.snapshot, picture.snapshot) and picture.is_only_later(last)
+        is_idle = is_same_except_quorum(last.snapshot, state.snapshot) and state.is_only_later(last)
         is_idle = is_idle and not self._wakes_always
-        self._newest = PendingState(picture, is_idle and (pending is None or pending.is_only_later))
+        self._newest = PendingState(state, is_idle and (pending is None or pending.is_only_later))
         if not self._is_woken and not is_idle:
             self._is_woken = True
             self._wake()

@@ -72,9 +72,9 @@ class ChangeDialog(ConfirmName):
     class Progressed(Message):
         """A message that carries a progress update for the running change."""
 
-        def __init__(self, sentence: str, *, is_running: bool = False) -> None:
+        def __init__(self, message: str, *, is_running: bool = False) -> None:
             super().__init__()
-            self.sentence = sentence
+            self.message = message
             self.is_running = is_running
             """Whether the cluster has accepted the change and is still working on it."""
 
@@ -253,7 +253,7 @@ class ChangeDialog(ConfirmName):
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""
-        message = self._quota_notice.hear(progress)
+        message = self._quota_notice.update(progress)
         if progress.stage is ChangeStage.SENT and not progress.cancel_wait:
             message = "Deleting…" if self._action.startswith("Delete") else "Applying the change…"
         self.post_message(self.Progressed(message, is_running=progress.stage is ChangeStage.WAITING))
@@ -266,7 +266,7 @@ class ChangeDialog(ConfirmName):
             self._show_progress()
             self.action_leave()
             return
-        self.set_status((line(TextRun(safe(event.sentence), Tone.MUTED)),))
+        self.set_status((line(TextRun(safe(event.message), Tone.MUTED)),))
 
     def _show_outcome(self, lines: tuple[Line, ...], *, succeeded: bool) -> None:
         """Refresh the console and report the outcome.

@@ -105,7 +105,7 @@ def parse_fields(
         try:
             values[field.name] = parse_field(field, typed, now, offered)
         except FieldError as error:
-            errors[error.field.name] = safe(error.sentence)
+            errors[error.field.name] = safe(error.message)
     return values, errors
 
 

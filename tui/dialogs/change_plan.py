@@ -66,9 +66,9 @@ def warning_lines(plan: ChangePlan) -> Iterator[Line]:
 def objection_lines(plan: ChangePlan) -> Iterator[Line]:
     """Yield one line for each reason that the plan cannot be applied, and then one for each harm."""
     for refusal in plan.refusals:
-        yield (TextRun(f"✕ {_console_text(refusal.sentence, plan)}", Tone.BAD),)
+        yield (TextRun(f"✕ {_console_text(refusal.message, plan)}", Tone.BAD),)
     for harm in plan.harms:
-        yield (TextRun(f"▲ Harm: {_console_text(harm.sentence, plan)}", Tone.BAD),)
+        yield (TextRun(f"▲ Harm: {_console_text(harm.message, plan)}", Tone.BAD),)
 
 
 def is_successful(outcome: ChangeOutcome) -> bool:
@@ -79,7 +79,7 @@ def is_successful(outcome: ChangeOutcome) -> bool:
 def outcome_lines(outcome: ChangeOutcome) -> tuple[Line, ...]:
     """Format a change's outcome as lines: its summary, its notes and the way to undo it."""
     tone = Tone.GOOD if is_successful(outcome) else Tone.WARN
-    lines: list[Line] = [(TextRun(safe(outcome.sentence), tone),)]
+    lines: list[Line] = [(TextRun(safe(outcome.message), tone),)]
     lines += [line(safe(note)) for note in outcome.notes]
     if outcome.saved_to:
         command, topic = (

@@ -21,11 +21,11 @@ _MAX_NAMES: Final = 6
 KnownConfigs = Mapping[str, "ConfigValue"]
 
 
-def config_help_text(key: str, known: KnownConfigs, *, tells_value: bool = True) -> str:
+def config_help_text(key: str, known: KnownConfigs, *, includes_value: bool = True) -> str:
     """Describe a config key's current value, type and documentation.
 
     For an incomplete key, list the names that start with it. Return an empty string if nothing is known. Turn
-    off `tells_value` when several resources are selected, each with its own value.
+    off `includes_value` when several resources are selected, each with its own value.
     """
     value = known.get(key)
     if value is None:
@@ -35,7 +35,7 @@ def config_help_text(key: str, known: KnownConfigs, *, tells_value: bool = True)
         more = ", …" if len(matches) > _MAX_NAMES else ""
         return f"{', '.join(map(safe, matches[:_MAX_NAMES]))}{more}"
     documentation = truncate_to_sentences(plain_documentation(value))
-    if not tells_value:
+    if not includes_value:
         return f"{safe(key)}{_type_phrase(value, ' is')}. {documentation}".strip()
     current = "***" if value.is_sensitive else safe(humanize_config_value(key, value.value or "(none)"))
     return (

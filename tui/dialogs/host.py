@@ -30,16 +30,16 @@ class DialogHost(Protocol):
         """Return a counter of user inputs, which reveals whether the user has acted in the meantime."""
 
     async def push_screen_wait(self, screen: Screen[Any]) -> Any: ...
-    def say(self, sentence: str) -> None:
+    def show_notification(self, message: str) -> None:
         """Show a transient notification."""
 
-    def progress_notification(self, sentence: str) -> AbstractContextManager[None]:
+    def progress_notification(self, message: str) -> AbstractContextManager[None]:
         """Show a notification for the duration of the `with` block."""
 
-    def remark(self, sentence: str) -> None:
+    def show_feedback(self, message: str) -> None:
         """Show brief feedback for a command, replacing the previous feedback."""
 
-    def refuse(self, sentence: str, *, was_made: bool = False) -> None:
+    def refuse(self, message: str, *, was_made: bool = False) -> None:
         """Show an error notification. Set `was_made` if the change was applied but needs attention."""
 
     def release_keys(self) -> None:

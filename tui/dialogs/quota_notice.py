@@ -30,14 +30,14 @@ class QuotaNotice:
         self._app = self._dialog.app
         self._cancel_wait = None
 
-    def hear(self, progress: ChangeProgress) -> str:
+    def update(self, progress: ChangeProgress) -> str:
         """Return the text for the dialog. If the dialog has closed, a notification shows the wait instead."""
         self._cancel_wait = progress.cancel_wait
         if not self.is_waiting:
-            return progress.sentence
+            return progress.message
         if self._app is not None and self._dialog not in self._app.screen_stack:
-            self._app.notify(safe(progress.sentence), severity="warning", markup=False)
-        return f"{progress.sentence} Press esc to cancel."
+            self._app.notify(safe(progress.message), severity="warning", markup=False)
+        return f"{progress.message} Press esc to cancel."
 
     def cancel(self) -> bool:
         """Cancel the wait, and return whether there was one."""

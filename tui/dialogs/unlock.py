@@ -48,8 +48,8 @@ async def toggle_lock(app: DialogHost) -> None:
     dialog = UnlockDialog(settings.lock, *settings.cluster_label, key=key)
     if not settings.lock.is_locked:
         settings.lock.lock()
-        app.remark("Changes are locked.")
+        app.show_feedback("Changes are locked.")
     elif await app.push_screen_wait(dialog):
-        app.remark(f"Changes are temporarily unlocked. Press {key} to lock them again.")
+        app.show_feedback(f"Changes are temporarily unlocked. Press {key} to lock them again.")
     app.show_header()
     app.show_keys()

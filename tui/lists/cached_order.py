@@ -47,23 +47,23 @@ class CachedOrder(Generic[Index]):
             self._sorted_at = -inf
 
     def order(
-        self, wish: Hashable, topics: TopicMap, data: Hashable, sort: Callable[[], Steps[Index]]
+        self, criteria: Hashable, topics: TopicMap, data: Hashable, sort: Callable[[], Steps[Index]]
     ) -> Steps[Index]:
         """Return the cached order over the current topics, or call `sort` incrementally if it is out of date.
 
-        `wish` identifies the sort criteria. `data` identifies any other input to the order, such as a revision
+        `criteria` identifies the sort criteria. `data` identifies any other input to the order, such as a revision
         of topic sizes.
         """
         index = self._index
         now = self._monotonic()
-        if index is not None and wish == self._criteria:
+        if index is not None and criteria == self._criteria:
             unchanged = topics.chunks == self._topics.chunks and data == self._data
             is_fresh = now - self._sorted_at < RESORT_S
             if unchanged or (is_fresh and (yield from have_same_names(self._topics, topics))):
                 return index.over(topics)
         index = yield from sort()
         self._index = index
-        self._criteria = wish
+        self._criteria = criteria
         self._topics = topics
         self._data = data
         self._sorted_at = now

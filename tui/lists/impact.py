@@ -90,7 +90,7 @@ class ImpactScanner:
         under_replicated = 0
         for chunk in topics.chunks:
             unhealthy = (
-                [topic for topic in chunk.topics if topic.health.troubled] if chunk.health.troubled else []
+                [topic for topic in chunk.topics if topic.health.unhealthy] if chunk.health.unhealthy else []
             )
             for number, topic in enumerate(unhealthy, 1):
                 impact = self._cache[topic] = cached.get(topic) or self._scan_topic(topic)

@@ -107,7 +107,7 @@ class NameFilter:
         return f"{text} For a regular expression, use /~{safe(self._pattern)}"
 
     @property
-    def remark(self) -> Line:
+    def note(self) -> Line:
         """Return the filter text or its error for display beside the title, or an empty line if there is no filter."""
         if self.is_empty:
             return ()

@@ -54,7 +54,7 @@ def broker_partition_selector(broker: int, wanted: BrokerPartitionFilter) -> Par
 def unhealthy_partition_selector(stalls: Stalls | None = None) -> PartitionSelector:
     """Create a selector for the partitions that are not OK or are stalled. It skips healthy topics."""
     return PartitionSelector(
-        partial(problem_partitions, stalls=stalls), lambda chunk: bool(stalls or chunk.health.troubled)
+        partial(problem_partitions, stalls=stalls), lambda chunk: bool(stalls or chunk.health.unhealthy)
     )
 
 

@@ -100,7 +100,7 @@ class Relations:
 
     def _topic_states(self, topic: Topic) -> tuple[str, ...]:
         health = topic.health
-        counts = {State(each.value): health.of_class(each) for each in _UNHEALTHY if health.troubled}
+        counts = {State(each.value): health.of_class(each) for each in _UNHEALTHY if health.unhealthy}
         counts[State.UNDER_REPLICATED] = health.under_replicated
         counts[State.REASSIGNING] = health.moving
         counts[State.STALLED] = self.stalls.count_in(topic.name) if self.stalls else 0

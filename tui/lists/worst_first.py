@@ -84,7 +84,7 @@ def _split(part: _Part, stalls: Stalls | None) -> dict[_Tier, ChunkSelection]:
 def _by_rank(
     topic: Topic, listed: Sequence[int], stalls: Stalls | None
 ) -> Iterable[tuple[int, Sequence[int]]]:
-    if not (topic.health.troubled or stalls):
+    if not (topic.health.unhealthy or stalls):
         return [(HEALTHY_RANK, listed)]
     ranks = severity_ranks(topic)
     found = defaultdict(list)

@@ -54,7 +54,7 @@ def cli_arguments(problem: Problem) -> Sequence[str]:
         case SuggestedAction.ABORT if about.topic is not None:
             where = ("--partition", str(about.place), "--start-offset", str(about.start_offset))
             return ("transaction", "abort", Positional(about.topic), *where)
-        case SuggestedAction.LOOK if problem.kind in TRANSACTION_KINDS:
+        case SuggestedAction.INVESTIGATE if problem.kind in TRANSACTION_KINDS:
             return ("transaction", "list", *(() if about.topic is None else ("--topic", about.topic)))
         case SuggestedAction.CHECK_UPGRADE:
             return ("upgrade", "check")

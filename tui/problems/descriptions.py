@@ -335,7 +335,7 @@ def next_step(problem: Problem) -> NextStep:
         case SuggestedAction.UNREGISTER:
             verb = "check" if problem.may_be_running else "start"
             return NextStep(f"{verb} it, or unregister {about.broker}", "unregister")
-        case SuggestedAction.LOOK if (
+        case SuggestedAction.INVESTIGATE if (
             problem.kind is ProblemKind.NO_CONTROLLER and problem.effect.count and problem.may_follow_from
         ):
             return NextStep("check the controllers", "open")  # ktui reaches none of them.
@@ -353,7 +353,7 @@ def _describe_start(problem: Problem) -> str:
         return "check -b, network and brokers"  # the bootstrap servers may be all the brokers
     if problem.may_be_network:
         return "check the network and brokers"  # a dropped VPN looks the same as hosts that are down
-    verb = "check" if problem._first_may_be_running else "start"
+    verb = "check" if problem.first_may_be_running else "start"
     if problem.blocked_by is not None:
         is_quorum = problem.blocked_by is ProblemKind.NO_CONTROLLER
         return "restore quorum first" if is_quorum else f"{verb} ZooKeeper first"

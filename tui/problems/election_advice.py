@@ -15,7 +15,7 @@ def due_election(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> Probl
     if not snapshot.topics.health.not_preferred_leader or snapshot.is_metadata_frozen:
         return None
     note = next((each for each in problems.problems if each.kind is ProblemKind.LEADERS_AWAY), None)
-    if note is None or note.is_put_off or note.next is not SuggestedAction.ELECT:
+    if note is None or note.is_snoozed or note.next is not SuggestedAction.ELECT:
         return None
     are_all_up = count_brokers_up(snapshot, problems.problems) == len(snapshot.brokers)
     return note if are_all_up and not problems.of(ProblemKind.BROKER_CATCHING_UP) else None

@@ -116,7 +116,7 @@ def next_step_line(
     base = (TextRun("Next: ", Tone.TITLE), *next_step_phrase(problem, key))
     if (
         problem.kind in (ProblemKind.UNCLEAN_ELECTION, ProblemKind.BROKER_DISK_REPLACED)
-        and not problem.is_put_off
+        and not problem.is_snoozed
         and (dismiss := key("put-off"))
     ):
         return (

@@ -190,7 +190,7 @@ def _recovery_advice(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, 
             "check that the brokers reach ZooKeeper",
         )
     voting = sum(probe.can_vote for probe in snapshot.controllers)
-    if problem.next is SuggestedAction.LOOK and voting >= quorum_majority(len(snapshot.controllers)):
+    if problem.next is SuggestedAction.INVESTIGATE and voting >= quorum_majority(len(snapshot.controllers)):
         return (
             f"check the network between the controllers, and their logs. {_DO_NOT_STOP_BROKERS}",
             "check the network between the controllers. Stop no broker.",

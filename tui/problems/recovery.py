@@ -18,7 +18,7 @@ def describe_step(step: RecoveryStep) -> str:
     first = step[0]
     if (
         first.kind is ProblemKind.NO_CONTROLLER
-        and first.next is SuggestedAction.LOOK
+        and first.next is SuggestedAction.INVESTIGATE
         and first.effect.count
         and first.may_follow_from
     ):

@@ -23,7 +23,7 @@ def stopped_groups_notice(view: ProblemsSnapshot, width: int | None = None) -> s
         for each in view.problems
         if (each.kind, each.severity) == (ProblemKind.GROUP_BEHIND, Severity.NOTE)
         and each.effect.behind_s
-        and not each.is_put_off
+        and not each.is_snoozed
     ]
     if not notes:
         return None

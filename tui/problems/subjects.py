@@ -86,7 +86,7 @@ def _effects_on(topic: Topic, problem: Problem, relations: Relations) -> Iterato
     # An isolated broker does most harm as a leader, where other brokers' replicas are the ones out of sync.
     broker = None if problem.about.peers else problem.about.broker
     found: dict[State, list[int]] = defaultdict(list)
-    if problem.effect.partitions and topic.health.troubled:
+    if problem.effect.partitions and topic.health.unhealthy:
         for index, deficit in partition_deficits(topic):
             if broker is None or broker in deficit.out:
                 found[State(deficit.which.value)].append(index)

@@ -229,5 +229,5 @@ def snoozed_root_problems(problems: ProblemsSnapshot) -> list[Problem]:
     return [
         problem
         for problem in problems.problems
-        if problem.is_put_off and problem.explained_by is None and problem.severity is not Severity.NOTE
+        if problem.is_snoozed and problem.explained_by is None and problem.severity is not Severity.NOTE
     ]

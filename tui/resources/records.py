@@ -113,7 +113,7 @@ RESOURCE_TYPE: Final = ResourceType(
         Screen("tail", "tail.view.TailView", "8", "read and search the records of a topic", ("records",),
                title="records", words=("records",), argument=Argument("[TOPIC [KEY]]", names=complete_topic_name),
                in_replay=False, choice="topics.choice.TopicChoice",
-               tab=("Records",), short="records", named=_parse_tail_location, begins_anew=True, resumes=True,
+               tab=("Records",), short="records", named=_parse_tail_location, starts_fresh=True, resumes=True,
                of_partition=_tail_of_partition,
                keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
                "kcat, payload, headers, tombstones, filter records, filter by json field, filter by header, "

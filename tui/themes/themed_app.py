@@ -28,15 +28,19 @@ class ThemedApp(BaseApp[Result]):
     ktui's symbols.
     """
 
-    def __init__(self, look: ConsoleAppearance, *, screen_priority: ScreenPriority | None = None) -> None:
+    def __init__(
+        self, appearance: ConsoleAppearance, *, screen_priority: ScreenPriority | None = None
+    ) -> None:
         # Textual handles NO_COLOR when the App is constructed, so a theme that is set later comes too late.
-        super().__init__(screen_priority=screen_priority, ansi_color=True if look.is_colourless else None)
+        super().__init__(
+            screen_priority=screen_priority, ansi_color=True if appearance.is_colourless else None
+        )
         for theme in OWN_THEMES.values():
             self.register_theme(theme)
-        self.apply_theme(look.theme or next(iter(OWN_THEMES)))
-        self._ascii_filter = None if look.charset is Charset.UNICODE else AsciiFilter()
+        self.apply_theme(appearance.theme or next(iter(OWN_THEMES)))
+        self._ascii_filter = None if appearance.charset is Charset.UNICODE else AsciiFilter()
         ScrollBar.renderer = ScrollBarRender if self._ascii_filter is None else AsciiScrollBar
-        sanitise.set_printable_check(_DISPLAY_CHECKS[look.charset])
+        sanitise.set_printable_check(_DISPLAY_CHECKS[appearance.charset])
 
     def apply_theme(self, theme: str) -> None:
         """Activate one of ktui's themes, or a built-in Textual theme after adapting it."""

@@ -29,20 +29,20 @@ class OffersChanged(Message):
     """A notification that the commands available in a view have changed."""
 
 
-class Say(Message):
+class ShowNotification(Message):
     """A request to show a notification to the user. It is transient unless it `needs_attention`."""
 
-    def __init__(self, sentence: str, *, needs_attention: bool = False) -> None:
+    def __init__(self, message: str, *, needs_attention: bool = False) -> None:
         super().__init__()
         self.needs_attention = needs_attention
-        self.sentence = sentence
+        self.message = message
 
 
-class OthersInSight(Message):
+class VisibleRowsChanged(Message):
     """A notification that the set of visible rows has changed."""
 
 
-class NewsArrived(Message):
+class StateArrived(Message):
     """A notification from the feed's thread that a new snapshot or new consumer group data is available."""
 
 

@@ -29,7 +29,7 @@ from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.keys import FILTER_KEY_HINTS, QUALIFIER_HINTS, KeyEntry
-from ktui.tui.views.messages import OthersInSight, Say
+from ktui.tui.views.messages import ShowNotification, VisibleRowsChanged
 from ktui.tui.views.table_arranger import TableArranger
 from ktui.tui.views.view import View
 from ktui.widgets.tables.big_table import BigTable
@@ -106,9 +106,9 @@ class TableScreen(View):
         self.active_table.sort = self.effective_sort
         super().update_view()
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return the title-line notes about marks and sort order."""
-        return tuple(filter(None, (self.mark_remark(), self.sort_remark())))
+        return tuple(filter(None, (self.mark_note(), self.sort_note())))
 
     def clipboard_text(self) -> str | None:
         """Return the marked rows, or else the selected row, as tab-separated text. Return None if there is none."""
@@ -202,14 +202,14 @@ class TableScreen(View):
         self.name_filter = NameFilter(text)
         self.redraw_rows()
 
-    def filter_remark(self) -> Line:
+    def filter_note(self) -> Line:
         """Return the title-line note that describes the filter."""
         if (error := self._query.error) is not None:
             return (TextRun(safe(error), Tone.BAD),)
         note = (TextRun(" (some groups unknown)", Tone.WARN),) if self._lacks_groups else ()
         if self._row_kind is Kind.GROUP and self._query.uses(Kind.BROKER):
-            return (*self._query.name_filter.remark, *note, TextRun(" (replica or coordinator)", Tone.MUTED))
-        return (*self._query.name_filter.remark, *note)
+            return (*self._query.name_filter.note, *note, TextRun(" (replica or coordinator)", Tone.MUTED))
+        return (*self._query.name_filter.note, *note)
 
     @property
     def _lacks_groups(self) -> bool:
@@ -369,7 +369,7 @@ class TableScreen(View):
         if (table := self._saved_table_name) is not None:
             self.state.memory.note_sort(table, self._chosen_sort)
         self.redraw_rows()
-        self.post_message(OthersInSight())
+        self.post_message(VisibleRowsChanged())
 
     @property
     def _saved_table_name(self) -> str | None:
@@ -422,7 +422,7 @@ class TableScreen(View):
         count = self.active_table.listed_rows.count
         return count - self.arranger.unknown_count, count
 
-    def sort_remark(self) -> Line:
+    def sort_note(self) -> Line:
         """Return the title-line note that shows the sort order and, while values are missing, how many are known."""
         if self.effective_sort is None:
             return ()
@@ -477,7 +477,7 @@ class TableScreen(View):
         found = {key: resource for key in self.effective_marks if (resource := self.resource_for(key))}
         return tuple(found[key] for key in sorted(found, key=lambda key: rows.index_of(key) or 0))
 
-    def mark_remark(self) -> Line:
+    def mark_note(self) -> Line:
         """Return the title-line note that counts the marked rows and the marked rows that are hidden."""
         if hidden := len(self.marks) - len(self.effective_marks):
             return (TextRun(f"{len(self.effective_marks):,} marked, {hidden:,} hidden", Tone.WARN),)
@@ -491,7 +491,7 @@ class TableScreen(View):
             self._end_used_marks()
             self.set_marks(self.marks ^ {event.key})
         elif (reason := self.why_unavailable("mark")) is not None:
-            self.post_message(Say(reason))
+            self.post_message(ShowNotification(reason))
 
     def _mark_all(self) -> None:
         """Mark every listed row. Raises `CommandError` if there are too many."""
@@ -538,8 +538,8 @@ class TableScreen(View):
         with track_export(path):
             rows = await priority.run(self.exported_rows())
         if rows.count >= _MIN_ROWS_FOR_PROGRESS:
-            self.post_message(Say(f"Exporting {counted(rows.count, 'row')} to {path.name}…"))
-        self.post_message(Say(await export_table(rows, columns, path, priority.pause)))
+            self.post_message(ShowNotification(f"Exporting {counted(rows.count, 'row')} to {path.name}…"))
+        self.post_message(ShowNotification(await export_table(rows, columns, path, priority.pause)))
 
 
 def _without_drawing(cell: Cell) -> str:

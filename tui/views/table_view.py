@@ -17,7 +17,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
-from ktui.tui.views.messages import OthersInSight
+from ktui.tui.views.messages import VisibleRowsChanged
 from ktui.tui.views.table_screen import TableScreen
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
@@ -281,4 +281,4 @@ class TableView(TableScreen):
         """Update the title and the offered commands, and report that the visible rows may have changed."""
         event.stop()
         super().update_view()
-        self.post_message(OthersInSight())
+        self.post_message(VisibleRowsChanged())

@@ -87,5 +87,5 @@ def _problem_badge(problems: Sequence[Problem]) -> TextRun | None:
 
 def _event_badge(timeline: TimelineSnapshot) -> TextRun | None:
     """Return the number of unresolved event groups, or None if there are none."""
-    open_count = sum(group.is_open for group in timeline.stories)
+    open_count = sum(group.is_open for group in timeline.groups)
     return TextRun(f"▲{number(open_count)}", Tone.WARN) if open_count else None

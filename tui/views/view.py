@@ -271,15 +271,15 @@ class View(Vertical):
         """Return the text at the left of the title line."""
         raise NotImplementedError
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return short notes to show at the right of the title line."""
         return ()
 
-    def tabs_remark(self) -> Line:
+    def tabs_note(self) -> Line:
         """Return the tabs to show in the title line, if the title and its notes leave room for them."""
         return ()
 
-    def filter_remark(self) -> Line:
+    def filter_note(self) -> Line:
         """Return the title-line note that shows the active filter, or the reason why it is invalid."""
         return ()
 
@@ -427,15 +427,15 @@ class View(Vertical):
     def show_title(self) -> None:
         """Draw the title line: the title, the filter, the breadcrumbs and the notes."""
         title = self.title()
-        filtered = self.filter_remark()
+        filtered = self.filter_note()
         # Next to a long title, the filter would be truncated first.
         is_right = cell_width(title) + cell_width(filtered) > 2 * self.available_width // 3
         segments = [StatusSegment(title), StatusSegment(filtered, grow_right=is_right)]
         if filtered and not is_right:
             segments.append(StatusSegment((TextRun("esc to clear", Tone.MUTED),), rank=2))
         segments.append(StatusSegment(breadcrumb_line(self.places), rank=1, grow_right=True))
-        segments.append(StatusSegment(self.tabs_remark(), rank=3, grow_right=True))
-        segments += [StatusSegment(note, grow_right=True) for note in self.remarks()]
+        segments.append(StatusSegment(self.tabs_note(), rank=3, grow_right=True))
+        segments += [StatusSegment(note, grow_right=True) for note in self.status_notes()]
         self.title_line.show(segments)
 
     def faults(self) -> Sequence[ReadFailure]:

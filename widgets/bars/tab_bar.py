@@ -18,7 +18,7 @@ from ktui.widgets.text.fitting import cell_width
 class Tab:
     """A tab in the tab bar.
 
-    `short` is the abbreviated title. `news` is a badge (a count or a symbol), or None if there is nothing to
+    `short` is the abbreviated title. `badge` is a badge (a count or a symbol), or None if there is nothing to
     report.
     """
 
@@ -26,7 +26,7 @@ class Tab:
     key: str
     title: str
     short: str
-    news: TextRun | None = None
+    badge: TextRun | None = None
     keeps_title: bool = False
     """Whether this is the last tab, which stands for those that do not fit. They then fold instead of shrinking."""
 
@@ -86,10 +86,10 @@ def _folded_layouts(tabs: Sequence[Tab], current: str | None) -> Iterator[tuple[
         folded = [tab for tab in others[count:] if tab.name != current]
         kept = [tab for tab in others if tab not in folded]
         is_tail = len(folded) > 1 and folded == others[-len(folded) :]
-        badges = [tab.news for tab in folded if tab.news is not None]
+        badges = [tab.badge for tab in folded if tab.badge is not None]
         worst_badge = max(badges, key=lambda badge: badge.tone is Tone.BAD, default=None)
         entry = replace(
-            more, key=f"{folded[0].key}-{folded[-1].key}" if is_tail else more.key, news=worst_badge
+            more, key=f"{folded[0].key}-{folded[-1].key}" if is_tail else more.key, badge=worst_badge
         )
         yield tuple(_format_tab(tab, tab.name == current, _TIGHT) for tab in (*kept, entry))
 
@@ -107,16 +107,16 @@ def _tab_runs(tab: Tab, is_current: bool, tab_format: _TabFormat) -> Iterator[Te
     if tab_format.has_title:
         yield TextRun(f" {title}", label)
     if tab_format.badge_width:
-        badge = tab.news or TextRun("")
+        badge = tab.badge or TextRun("")
         text = f" {badge.text}" if tab_format.has_badge else _short_badge(badge.text)
         yield TextRun(text.ljust(tab_format.badge_width), badge.tone)
     elif tab_format.has_badge:
         yield TextRun(" ", Tone.CURRENT if is_current else Tone.NORMAL)
-        if tab.news is not None:
-            yield tab.news
+        if tab.badge is not None:
+            yield tab.badge
             yield TextRun(" ")
-    elif tab.news is not None:
-        yield TextRun(_short_badge(tab.news.text), tab.news.tone)
+    elif tab.badge is not None:
+        yield TextRun(_short_badge(tab.badge.text), tab.badge.tone)
     yield TextRun(" " * tab_format.gap)
 
 

@@ -13,7 +13,7 @@ from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.charts.sparklines import Values
 
-Stretch = list[tuple[float, float]]
+Polyline = list[tuple[float, float]]
 """A sequence of (time, value) samples without gaps."""
 
 SHORTEST_SPAN_S: Final = 60.0
@@ -33,9 +33,9 @@ class ChartSeries:
     _: KW_ONLY
     joined_s: float = inf
 
-    def segments(self, start: float, end: float) -> Iterator[Stretch]:
+    def segments(self, start: float, end: float) -> Iterator[Polyline]:
         """Yield the samples from `start` to `end`, split at gaps."""
-        segment: Stretch = []
+        segment: Polyline = []
         for time, value in zip(self.times, self.values, strict=False):
             is_gap = value is None or not isfinite(value)
             if segment and (is_gap or time - segment[-1][0] > self.joined_s):

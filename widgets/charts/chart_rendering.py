@@ -17,7 +17,7 @@ from ktui.widgets.charts.chart_axes import (
     value_axis_labels,
     value_axis_ticks,
 )
-from ktui.widgets.charts.chart_data import ChartData, Stretch
+from ktui.widgets.charts.chart_data import ChartData, Polyline
 from ktui.widgets.charts.marks import (
     MARK,
     EventLabels,
@@ -178,7 +178,7 @@ def series_letter(number: int, count: int) -> str:
 
 def render_plot_area(
     data: ChartData,
-    shown: Sequence[Sequence[Stretch]],
+    shown: Sequence[Sequence[Polyline]],
     span: tuple[float, float],
     size: tuple[int, int],
     glyphs: Glyphs,
@@ -243,7 +243,7 @@ def _with_verticals(
         begin += len(text)
 
 
-def _value_ticks(data: ChartData, shown: Sequence[Sequence[Stretch]], height: int) -> list[AxisTick]:
+def _value_ticks(data: ChartData, shown: Sequence[Sequence[Polyline]], height: int) -> list[AxisTick]:
     """Return labelled y-axis ticks that span all the visible samples."""
     values = [float(value) for segments in shown for segment in segments for _, value in segment]
     max_ticks = max(2, (height - AXIS_LINES) // ROWS_PER_MARK + 1)
@@ -258,9 +258,9 @@ def _column_aligned_span(start: float, end: float, columns: int) -> tuple[float,
     return last - column * (columns - 1), last
 
 
-def _downsample(span: Stretch, column_s: float) -> Stretch:
+def _downsample(span: Polyline, column_s: float) -> Polyline:
     """Reduce a dense stretch of samples to the lowest and highest point in each column."""
-    columns: dict[int, Stretch] = {}
+    columns: dict[int, Polyline] = {}
     for point in span:
         columns.setdefault(int(point[0] / column_s), []).append(point)
     if len(span) <= 2 * len(columns):
@@ -273,7 +273,7 @@ def _downsample(span: Stretch, column_s: float) -> Stretch:
     ]
 
 
-def _build_curves(shown: Sequence[Sequence[Stretch]], start: float, column_s: float) -> list[Curve]:
+def _build_curves(shown: Sequence[Sequence[Polyline]], start: float, column_s: float) -> list[Curve]:
     """Build a downsampled, lettered curve for each series.
 
     Times are relative to the start of the axis, so that neighbouring points do not lose precision.
@@ -294,7 +294,7 @@ def _build_curves(shown: Sequence[Sequence[Stretch]], start: float, column_s: fl
     return curves
 
 
-def _letter_positions(points: Stretch, step_s: float, phase: float) -> Stretch:
+def _letter_positions(points: Polyline, step_s: float, phase: float) -> Polyline:
     """Pick the points of a curve that carry its letter, one every `step_s` seconds.
 
     `phase` staggers the letters of different series. The letters stay on the same points as the chart scrolls.
@@ -304,6 +304,6 @@ def _letter_positions(points: Stretch, step_s: float, phase: float) -> Stretch:
     return list(by_step.values())[:-1] or points[int(phase * len(points)) :][:1]
 
 
-def _relative_to(span: Stretch, start: float) -> Stretch:
+def _relative_to(span: Polyline, start: float) -> Polyline:
     """Return the points with `start` subtracted from their times."""
     return [(time - start, value) for time, value in span]

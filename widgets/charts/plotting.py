@@ -41,7 +41,7 @@ class PlottingUnavailableError(Exception):
 class Curve:
     """A series in axis coordinates: stretches of connected points, and the points that carry its letter."""
 
-    stretches: Sequence[Sequence[tuple[float, float]]]
+    polylines: Sequence[Sequence[tuple[float, float]]]
     letter: str = ""
     letters_at: Sequence[tuple[float, float]] = ()
 
@@ -128,7 +128,7 @@ def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None
     )
     symbols: dict[type, str] = {PastRate: past, PastEstimate: shaded, LowerBound: shaded}
     parts: dict[str, list[list[tuple[float, float]]]] = {past: [], live: [], shaded: []}
-    for segment in curve.stretches:
+    for segment in curve.polylines:
         for symbol, points in groupby(segment, lambda point: symbols.get(type(point[1]), live)):
             parts[symbol].append([(x, float(y)) for x, y in points])
     for symbol, segments in parts.items():

@@ -267,11 +267,11 @@ class Notice(Dialog[None]):
     ]
 
     def __init__(
-        self, title: str, sentence: str, details: Sequence[Line] = (), *, tone: Tone = Tone.NORMAL
+        self, title: str, message: str, details: Sequence[Line] = (), *, tone: Tone = Tone.NORMAL
     ) -> None:
         super().__init__()
         self._title = title
-        self._message_panel = LinesPanel((line(TextRun(sentence, tone)),), wrap=True, id="sentence")
+        self._message_panel = LinesPanel((line(TextRun(message, tone)),), wrap=True, id="message")
         self._details = LinesPanel(details, wrap=True, focusable=True, id="details")
         self._close = PushButton("Close", id="close")
 

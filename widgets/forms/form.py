@@ -41,12 +41,12 @@ TALL_TERMINAL_ROWS: Final = 36
 class FormOutcome:
     """The result of submitting a form.
 
-    On failure, `sentence` is the overall message, `errors` maps field keys to messages, and `fields` lists
+    On failure, `message` is the overall message, `errors` maps field keys to messages, and `fields` lists
     additional fields to fill in.
     """
 
     ok: bool
-    sentence: str = ""
+    message: str = ""
     errors: Mapping[str, str] = field(default_factory=dict)
     fields: Sequence[FieldSpec] = ()
 
@@ -100,7 +100,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._advanced = AdvancedToggle()
         self._intro = LinesPanel(intro, wrap=True, id="intro")
         self._preview = LinesPanel(wrap=True, id="preview")
-        self._message_panel = LinesPanel(wrap=True, id="sentence")
+        self._message_panel = LinesPanel(wrap=True, id="message")
         self._send = PushButton(f"{action} ctrl+s", id="send")
         self._cancel = PushButton("Cancel esc", id="cancel")
         self._enter_hint = Note(id="enter-hint")
@@ -240,7 +240,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         await self._add_fields(outcome.fields)
         self._unlock([*outcome.errors, *(spec.key for spec in outcome.fields)])
         tone = Tone.WARN if outcome.fields else Tone.BAD
-        self._show_message(outcome.sentence or self._non_field_errors(outcome.errors), tone)
+        self._show_message(outcome.message or self._non_field_errors(outcome.errors), tone)
         self._update_from_values()
 
     async def ask_for(self, field: FieldSpec) -> None:

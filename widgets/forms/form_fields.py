@@ -153,10 +153,10 @@ class FieldRow(Vertical):
     def value(self) -> str:
         return self.field.text if isinstance(self.field, LinesInput) else self.field.value
 
-    def show_error(self, sentence: str) -> None:
-        """Show an error below the field, or the field's normal hint if `sentence` is empty."""
-        if sentence:
-            self._note.show((line(TextRun(f"! {sentence}", Tone.BAD)),))
+    def show_error(self, message: str) -> None:
+        """Show an error below the field, or the field's normal hint if `message` is empty."""
+        if message:
+            self._note.show((line(TextRun(f"! {message}", Tone.BAD)),))
         elif self.spec.lists_choices:
             runs = (
                 TextRun(choice, Tone.KEY if choice == self.value else Tone.MUTED)

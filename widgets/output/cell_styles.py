@@ -55,9 +55,9 @@ def _without_reverse(style: CellStyle) -> CellStyle:
 
 
 @lru_cache(4096)
-def style_for_space(look: CellStyle) -> CellStyle:
+def style_for_space(style: CellStyle) -> CellStyle:
     """Reduce a style to the parts that are visible on a space character."""
-    return look if _is_visible_on_spaces(look) else CellStyle("", "", look.back)
+    return style if _is_visible_on_spaces(style) else CellStyle("", "", style.back)
 
 
 def _is_visible_on_spaces(style: CellStyle) -> bool:

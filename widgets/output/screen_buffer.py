@@ -45,34 +45,34 @@ class CellRow:
     The second cell of a double-width character is an empty string.
     """
 
-    __slots__ = ("characters", "looks")
+    __slots__ = ("characters", "styles")
 
     def __init__(self, width: int, character: str = " ") -> None:
         self.characters = [character] * width
-        self.looks = [PLAIN] * width
+        self.styles = [PLAIN] * width
 
-    def write(self, start: int, text: str, look: CellStyle) -> int:
+    def write(self, start: int, text: str, style: CellStyle) -> int:
         """Write text at column `start`, clipped to the row, and return the column after it."""
-        cells, styles = _styled_cells(text, look)
+        cells, styles = _styled_cells(text, style)
         end = min(start + len(cells), len(self.characters))
         if end <= start:
             return start
         # As in a terminal, half of a double-width character becomes a space.
         if end - start < len(cells) and cells[end - start] == "":
             cells = (*cells[: end - start - 1], " ")
-            styles = (*styles[: end - start - 1], style_for_space(look))
+            styles = (*styles[: end - start - 1], style_for_space(style))
         if start and self.characters[start] == "":
             self.characters[start - 1] = " "
         if end < len(self.characters) and self.characters[end] == "":
             self.characters[end] = " "
         self.characters[start:end] = cells[: end - start]
-        self.looks[start:end] = styles[: end - start]
+        self.styles[start:end] = styles[: end - start]
         return end
 
     def copy_from(self, other: CellRow) -> None:
         """Overwrite this row with the contents of `other`."""
         self.characters[:] = other.characters
-        self.looks[:] = other.looks
+        self.styles[:] = other.styles
 
 
 def diff_row(shown: CellRow, wanted: CellRow, row: int, style: CellStyle) -> tuple[str, CellStyle]:
@@ -80,7 +80,7 @@ def diff_row(shown: CellRow, wanted: CellRow, row: int, style: CellStyle) -> tup
 
     `row` is the row number, and `style` is the terminal's current style.
     """
-    if shown.characters == wanted.characters and shown.looks == wanted.looks:
+    if shown.characters == wanted.characters and shown.styles == wanted.styles:
         return "", style
     output: list[str] = []
     is_single_width = _is_single_width(shown) and _is_single_width(wanted)
@@ -94,7 +94,7 @@ def diff_row(shown: CellRow, wanted: CellRow, row: int, style: CellStyle) -> tup
                 output.append(f"\x1b[{column + 1}G")
                 may_have_drifted = False
             may_have_drifted |= not is_single_width and not _SINGLE_WIDTH.fullmatch(character)
-            escape, style = style_transition(style, wanted.looks[column])
+            escape, style = style_transition(style, wanted.styles[column])
             output.append(escape + character)
     return "".join(output), style
 
@@ -107,7 +107,7 @@ def _is_single_width(row: CellRow) -> bool:
 def _changed_spans(shown: CellRow, wanted: CellRow) -> Iterator[tuple[int, int]]:
     """Yield the (start, end) column ranges in which two rows differ, merging nearby ranges."""
     start = end = -_MIN_SKIP
-    pairs = zip(shown.characters, wanted.characters, shown.looks, wanted.looks, strict=True)
+    pairs = zip(shown.characters, wanted.characters, shown.styles, wanted.styles, strict=True)
     for column, (old, new, old_style, new_style) in enumerate(pairs):
         if old == new and old_style == new_style:
             continue

@@ -245,7 +245,7 @@ async def _simulate_submit(values: Values) -> FormOutcome:
     await asyncio.sleep(1)
     if values["rf"] == "5":
         message = "Replication factor 5 is larger than the 3 brokers that are up."
-        return FormOutcome(ok=False, sentence=message, errors={"rf": "must be at most 3"})
+        return FormOutcome(ok=False, message=message, errors={"rf": "must be at most 3"})
     return FormOutcome(ok=True)
 
 

@@ -48,7 +48,7 @@ async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[A
             response.error_code,
             response.error_message,
             needs=_READ_PERMISSION,
-            asked=ApiKey.DESCRIBE_ACLS.title,
+            api_name=ApiKey.DESCRIBE_ACLS.title,
         )
     return tuple(
         sorted(

@@ -29,7 +29,7 @@ async def describe_quotas(link: Link) -> tuple[Quota, ...]:
             response.error_code,
             response.error_message,
             needs="DescribeConfigs on Cluster",
-            asked=ApiKey.DESCRIBE_CLIENT_QUOTAS.title,
+            api_name=ApiKey.DESCRIBE_CLIENT_QUOTAS.title,
         )
     quotas = [
         Quota(

@@ -45,13 +45,13 @@ async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[S
         )
         api_name = ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS.title
         raise_for_code(
-            response.error_code, response.error_message, needs="Describe on Cluster", asked=api_name
+            response.error_code, response.error_message, needs="Describe on Cluster", api_name=api_name
         )
     for result in response.results if names else ():
         # Ignoring any other error would make the user appear not to exist.
         if result.error_code != ErrorCode.RESOURCE_NOT_FOUND:
             raise_for_code(
-                result.error_code, result.error_message, needs="Describe on Cluster", asked=api_name
+                result.error_code, result.error_message, needs="Describe on Cluster", api_name=api_name
             )
     users = [
         ScramUser(

@@ -27,7 +27,7 @@ class AclChange(Change):
     """The base class of requests to create or delete a list of ACLs."""
 
     entries: tuple[AclEntry, ...]
-    asked: tuple[AclEntry, ...] = ()
+    requested: tuple[AclEntry, ...] = ()
     """All requested ACLs, including those that need no change. It is set during planning."""
 
 

@@ -204,10 +204,10 @@ def _access_harm(
         witnesses = names if is_named and change.is_creation else unguarded
         reason = f"{ALLOW_EVERYONE} cannot be read, but clients use {first_few(witnesses, 3)} without ACLs."
     if change.is_creation:
-        sentence = f"The first ACL on {resource} cuts off clients that have no ACL for it. {reason}"
-        return Harm(HarmKind.CUT_OFF_CLIENTS, sentence, resource)
-    sentence = f"Deleting the last ACL on {resource} gives everyone full access. {reason}"
-    return Harm(HarmKind.OPEN_ACCESS, sentence, resource)
+        message = f"The first ACL on {resource} cuts off clients that have no ACL for it. {reason}"
+        return Harm(HarmKind.CUT_OFF_CLIENTS, message, resource)
+    message = f"Deleting the last ACL on {resource} gives everyone full access. {reason}"
+    return Harm(HarmKind.OPEN_ACCESS, message, resource)
 
 
 async def _investigate(

@@ -33,10 +33,10 @@ class ClusterAclChange:
     """Whether the cluster is proven to allow everyone, or clients use a resource without ACLs."""
 
     def harms(self) -> Iterator[Harm]:
-        if sentence := self._broker_lockout():
-            yield Harm(HarmKind.LOCK_OUT_BROKERS, sentence)
-        if sentence := self._caller_lockout():
-            yield Harm(HarmKind.LOCK_OUT_YOURSELF, sentence)
+        if message := self._broker_lockout():
+            yield Harm(HarmKind.LOCK_OUT_BROKERS, message)
+        if message := self._caller_lockout():
+            yield Harm(HarmKind.LOCK_OUT_YOURSELF, message)
 
     def warnings(self) -> Iterator[str]:
         """Warn if ClusterAction is revoked, but nothing shows that the brokers depend on it."""

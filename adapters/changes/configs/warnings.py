@@ -55,8 +55,10 @@ def change_warnings(
         yield "The current configs are unknown: DescribeConfigs was denied, returned no configs or got no response."
     for key in unknown_keys(state, state.reverts):
         yield f"No broker lists {key}, so deleting it may change nothing. Check the name."
-    unsaid = [one for one in _unmeasured(risks) if not any(text.endswith(one.text) for text in of_topics)]
-    yield from format_risks(unsaid)
+    unmentioned = [
+        one for one in _unmeasured(risks) if not any(text.endswith(one.text) for text in of_topics)
+    ]
+    yield from format_risks(unmentioned)
     tiering = (state.current or {}).get("remote.log.storage.system.enable")
     if tiering and tiering.value == "true" and any(risk.key == "log.retention.bytes" for risk in risks):
         # Kafka creates the index with its own retention.ms and cleanup.policy, but inherits the size limit.

@@ -9,17 +9,17 @@ from ktui.adapters.connectors.worker import ConnectWorker
 
 
 async def validate_connector_config(
-    worker: ConnectWorker, connector: str, values: ConfigSecrets, undone: str
+    worker: ConnectWorker, connector: str, values: ConfigSecrets, not_done_text: str
 ) -> None:
     """Have the worker validate a configuration.
 
-    Raises InvalidConnectorConfigError, with `undone` at the start of its message, if any value is invalid.
+    Raises InvalidConnectorConfigError, with `not_done_text` at the start of its message, if any value is invalid.
     """
     invalid = [
         setting for setting in await worker.validate(connector, values) if setting.complaint is not None
     ]
     if invalid:
-        raise InvalidConnectorConfigError(undone, invalid)
+        raise InvalidConnectorConfigError(not_done_text, invalid)
 
 
 def connector_config_proof(change: ConnectorChange, values: ConfigSecrets) -> Proof[ConfigSecrets]:

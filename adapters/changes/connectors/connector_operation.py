@@ -53,7 +53,7 @@ class ConnectorOperation(Operation[C]):
     """The name of the CLI subcommand, such as `pause`."""
     request: ClassVar[tuple[str, str]]
     """The HTTP method, and the part of the path after the connector name."""
-    undone_by: ClassVar[str] = ""
+    undo_verb: ClassVar[str] = ""
     """The subcommand that undoes this operation, if any."""
     no_undo: ClassVar[str] = ""
     """The plan's undo text if no subcommand undoes this operation."""
@@ -95,7 +95,7 @@ class ConnectorOperation(Operation[C]):
 
     def undo(self, change: C, target: ConnectionConfig) -> str:
         """Return the plan's text on how to undo the change."""
-        return connector_undo_command(self.undone_by, change, target) if self.undone_by else self.no_undo
+        return connector_undo_command(self.undo_verb, change, target) if self.undo_verb else self.no_undo
 
     def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
         return {"worker": change.worker.url, "facts": list(plan.facts)}

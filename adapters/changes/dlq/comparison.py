@@ -37,27 +37,27 @@ class Comparison:
     _unreadable: set[tuple[str | None, int | None]] = field(default_factory=set, init=False, repr=False)
     """The partitions whose read timed out, which are not tried again."""
 
-    async def add(self, letter: DeadLetter, originals: OriginalFetcher) -> None:
+    async def add(self, dead_letter: DeadLetter, originals: OriginalFetcher) -> None:
         """Compare a dead letter with its original and update the counts, if its headers locate an original."""
-        if letter.origin is None or None in letter.origin:
+        if dead_letter.origin is None or None in dead_letter.origin:
             return
-        if letter.origin[:2] in self._unreadable:
+        if dead_letter.origin[:2] in self._unreadable:
             self.unavailable += 1
             return
         if self.spent_s >= BUDGET_S:
             self.skipped += 1
             return
         started = time.monotonic()
-        original = await best_effort(originals.fetch(letter))
+        original = await best_effort(originals.fetch(dead_letter))
         elapsed_s = time.monotonic() - started
         if original is UNKNOWN and elapsed_s >= BEST_EFFORT_TIMEOUT_S:
             # With a long `--timeout`, one dead leader would use up the budget of all other partitions.
-            self._unreadable.add(letter.origin[:2])
+            self._unreadable.add(dead_letter.origin[:2])
             elapsed_s = BEST_EFFORT_TIMEOUT_S
         self.spent_s += elapsed_s
         if not isinstance(original, Record):
             self.unavailable += 1
-        elif parts := differing_parts(letter, original):
+        elif parts := differing_parts(dead_letter, original):
             self.different += 1
             self.parts.update(parts)
-            self.example = self.example or letter.record.place
+            self.example = self.example or dead_letter.record.place

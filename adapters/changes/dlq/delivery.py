@@ -40,14 +40,14 @@ class Delivery:
 
 
 async def deliver(
-    producer: Producer, letters: Sequence[OutgoingRecord], targets: Mapping[str, tuple[TopicDescription, int]]
+    producer: Producer, records: Sequence[OutgoingRecord], targets: Mapping[str, tuple[TopicDescription, int]]
 ) -> Delivery:
     """Write the records in order, and skip those that are rejected. `targets` has each topic and its size limit.
 
     Raises AdapterError only if the producer or its transaction could not be started.
     """
     queues: dict[TopicPartition, list[list[OutgoingRecord]]] = {}
-    for item in letters:
+    for item in records:
         queues.setdefault((item.topic, item.partition), [[]])[0].append(item)
     delivery = Delivery()
     producer_id = await producer.start()

@@ -13,7 +13,7 @@ from ktui.adapters.changes.dlq.targets import TargetTopic
 from ktui.adapters.changes.groups.readers import ReadingGroup
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted, first_few
-from ktui.adapters.dlq.causes import MAX_COUNTED_LETTERS
+from ktui.adapters.dlq.causes import MAX_COUNTED_DEAD_LETTERS
 from ktui.adapters.dlq.dead_letter import RecordId
 from ktui.adapters.dlq.journal import BatchOutcome
 
@@ -43,12 +43,12 @@ def plan_facts(change: SendBack, choice: SendBackSelection) -> Iterator[str]:
         first = "One record" if len(choice.causes) == 1 else "One record per cause"
         rest = "the rest" if len(choice.causes) == 1 else "the other records with that cause"
         yield f"{first} is sent first as a trial. If it fails again within {change.wait_s}s, ktui skips {rest}."
-    if len(choice.letters) > 1:
-        seconds = ceil(len(choice.letters) / change.rate) + trial_count * change.wait_s
+    if len(choice.record_ids) > 1:
+        seconds = ceil(len(choice.record_ids) / change.rate) + trial_count * change.wait_s
         duration = f"{seconds}s" if seconds < 2 * _MINUTE_S else f"{round(seconds / _MINUTE_S):,} min"
         yield f"At {counted(change.rate, 'record')} per second, this takes about {duration}."
     if (
-        choice.letters
+        choice.record_ids
         and choice.in_transactions
         and not any(target.is_unreadable for target in choice.written_to)
     ):
@@ -94,8 +94,8 @@ def plan_warnings(change: SendBack, choice: SendBackSelection, readers: Readers)
         yield from _consumer_warnings(name, choice.by_target[name], readers[name], choice)
         yield from _partition_warnings(change, target, choice)
         yield from _target_warnings(change, target, choice)
-    if choice.letters and not choice.in_transactions:
-        max_duplicates = counted(min(len(choice.letters), batch_length(change.rate)), "record")
+    if choice.record_ids and not choice.in_transactions:
+        max_duplicates = counted(min(len(choice.record_ids), batch_length(change.rate)), "record")
         reason = f" (not authorized: requires Write on transactional ID {change.transactional_id})"
         reason = "" if change.without_transactions else reason
         yield (
@@ -109,9 +109,9 @@ def plan_warnings(change: SendBack, choice: SendBackSelection, readers: Readers)
             yield f"{batch}. Its transaction is ended first, and the batch is resent only if it was not committed."
         else:
             yield f"{batch}. The outcome of that batch is unknown, so it may be duplicated."
-    if len(choice.letters) >= MAX_COUNTED_LETTERS:
+    if len(choice.record_ids) >= MAX_COUNTED_DEAD_LETTERS:
         yield (
-            f"One run sends at most {format_dead_letter_count(MAX_COUNTED_LETTERS)}. "
+            f"One run sends at most {format_dead_letter_count(MAX_COUNTED_DEAD_LETTERS)}. "
             "Run the command again to send the rest."
         )
     yield from unsendable_warnings(choice)

@@ -20,7 +20,7 @@ from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.dlq.causes import MAX_COUNTED_LETTERS
+from ktui.adapters.dlq.causes import MAX_COUNTED_DEAD_LETTERS
 from ktui.adapters.dlq.dead_letter import (
     MAX_SEND_BACKS,
     SENT_BACK_HEADER,
@@ -60,7 +60,7 @@ class SendBackSelection:
     firsts: Mapping[int, int]
     """The log start offset of each partition of the dead-letter topic."""
     masks: Masks
-    letters: set[RecordId] = field(default_factory=set)
+    record_ids: set[RecordId] = field(default_factory=set)
     causes: Counter[FailureCause] = field(default_factory=Counter)
     by_target: Counter[str] = field(default_factory=Counter)
     targets: dict[str, TargetTopic | None] = field(default_factory=dict)
@@ -119,11 +119,11 @@ class SendBackSelection:
         """Return why a record must not be written to its compacted topic, or None. A superseded one is noted."""
         if (scan := self.newer_values.get(prepared.topic)) is None:
             return None
-        if prepared.letter.id not in scan.replacements:
+        if prepared.dead_letter.id not in scan.replacements:
             return f"not checked for a newer value in {prepared.topic}. Run the command again"
-        if not scan.is_superseded(prepared.letter.id):
+        if not scan.is_superseded(prepared.dead_letter.id):
             return None
-        self.superseded.append(prepared.letter.id)
+        self.superseded.append(prepared.dead_letter.id)
         return f"the key has a newer value in {prepared.topic}, which is compacted"
 
     def unsent(self, sent: JournalState) -> set[RecordId]:
@@ -135,7 +135,7 @@ class SendBackSelection:
             or record_id not in sent.by_target.get(target, ())
             or sent.receipt(target, record_id).is_lost
         }
-        return (self.letters - sent.letters) | again
+        return (self.record_ids - sent.record_ids) | again
 
     @property
     def written_to(self) -> list[TargetTopic]:
@@ -191,7 +191,7 @@ class SendBack(Change):
 class OutgoingRecord(NamedTuple):
     """A dead letter that is ready to be produced, with its target topic and partition."""
 
-    letter: DeadLetter
+    dead_letter: DeadLetter
     topic: str
     partition: int
     record: NewRecord
@@ -229,8 +229,8 @@ async def select_dead_letters(
         _add_to_selection(choice, prepared, was_sent=dead_letter.id in sent)
         _count_partition_changes(choice, prepared)
         if not dead_letter.is_partial:
-            await choice.comparison.add(prepared.letter, originals)
-        if len(choice.letters) >= min(change.first or MAX_COUNTED_LETTERS, MAX_COUNTED_LETTERS):
+            await choice.comparison.add(prepared.dead_letter, originals)
+        if len(choice.record_ids) >= min(change.first or MAX_COUNTED_DEAD_LETTERS, MAX_COUNTED_DEAD_LETTERS):
             break
     _detect_added_partitions(choice)
 
@@ -280,8 +280,8 @@ async def _add_target(admin: AdminClient, change: SendBack, choice: SendBackSele
 
 def _add_to_selection(choice: SendBackSelection, prepared: OutgoingRecord, *, was_sent: bool) -> None:
     """Add a record to the selection and update its counters."""
-    dead_letter = prepared.letter
-    choice.letters.add(dead_letter.id)
+    dead_letter = prepared.dead_letter
+    choice.record_ids.add(dead_letter.id)
     choice.causes[dead_letter.cause] += 1
     choice.by_target[prepared.topic] += 1
     choice.without_headers += prepared.lacks_headers
@@ -308,7 +308,7 @@ def _count_partition_changes(choice: SendBackSelection, prepared: OutgoingRecord
     growth = choice.growth.get(prepared.topic)
     assert target is not None
     key = prepared.record.key
-    came_from = _source_partition(prepared.letter, prepared.topic)
+    came_from = _source_partition(prepared.dead_letter, prepared.topic)
     choice.guessed[prepared.topic] += target.is_guess(key, came_from)
     if came_from is not None and not target.has_partition(came_from):
         choice.moved[prepared.topic] += 1
@@ -333,22 +333,22 @@ def _detect_added_partitions(choice: SendBackSelection) -> None:
 
 
 async def prepare_outgoing(
-    change: SendBack, choice: SendBackSelection, letter: DeadLetter, originals: OriginalFetcher
+    change: SendBack, choice: SendBackSelection, dead_letter: DeadLetter, originals: OriginalFetcher
 ) -> OutgoingRecord | str:
     """Return the record to produce for a dead letter, or the reason why it cannot be sent. Raises AdapterError."""
-    target = _resolve_target(change, choice, letter)
+    target = _resolve_target(change, choice, dead_letter)
     if isinstance(target, str):
         return target
     name = target.topic.name
-    letter = letter.with_origin_in(name)
-    source = await _source_record(change, letter, originals)
+    dead_letter = dead_letter.with_origin_in(name)
+    source = await _source_record(change, dead_letter, originals)
     if isinstance(source, str):
         return source
-    if masked := await _find_lost_mask(choice.masks, letter, source, name, originals):
+    if masked := await _find_lost_mask(choice.masks, dead_letter, source, name, originals):
         return (
             f"{_truncate_topic_name(masked)} has a mask that {name} lacks. Add the same mask to {name} first"
         )
-    returns = max(times_sent_back(source.headers), times_sent_back(letter.record.headers))
+    returns = max(times_sent_back(source.headers), times_sent_back(dead_letter.record.headers))
     if returns >= MAX_SEND_BACKS:
         return CAME_BACK_TWICE
     if source.key is None and target.is_compacted:
@@ -359,11 +359,15 @@ async def prepare_outgoing(
     size = batch_size(record)
     if (reason := await _rejection_reason(target, record, size)) is not None:
         return reason
-    partition = target.partition_for(source.key, _source_partition(letter, name), letter.record.offset)
+    partition = target.partition_for(
+        source.key, _source_partition(dead_letter, name), dead_letter.record.offset
+    )
     if partition is None:
         return f"no known partitioner matches the keys in {name}. Choose one with --partitioner"
-    lacks_headers = source.topic == letter.record.topic and not letter.keeps_headers and len(headers) == 1
-    return OutgoingRecord(letter, name, partition, record, size, lacks_headers)
+    lacks_headers = (
+        source.topic == dead_letter.record.topic and not dead_letter.keeps_headers and len(headers) == 1
+    )
+    return OutgoingRecord(dead_letter, name, partition, record, size, lacks_headers)
 
 
 def _source_partition(dead_letter: DeadLetter, target: str) -> int | None:

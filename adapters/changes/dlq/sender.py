@@ -193,7 +193,7 @@ class DeadLetterSender:
         self._buffered_bytes = 0
         self._tried_causes: set[FailureCause] = set()
         self._next_send_at = 0.0
-        self.due = len(choice.letters)
+        self.due = len(choice.record_ids)
         """The number of planned dead letters that no other run has sent."""
         self.left: Counter[str] = Counter()
         """The number of planned dead letters that turned out not to be sendable, by reason."""
@@ -267,9 +267,9 @@ class DeadLetterSender:
         if last is None:
             return
         ending = await self._wait_for_transaction_end(last)
-        was_warned = self._choice.broken_off == (len(last.letters), BatchOutcome.UNTOLD)
-        if ending is BatchOutcome.OPEN or (ending is BatchOutcome.UNTOLD and not was_warned):
-            batch = f"the previous run's last batch ({counted(len(last.letters), 'record')})"
+        was_warned = self._choice.broken_off == (len(last.record_ids), BatchOutcome.UNKNOWN)
+        if ending is BatchOutcome.OPEN or (ending is BatchOutcome.UNKNOWN and not was_warned):
+            batch = f"the previous run's last batch ({counted(len(last.record_ids), 'record')})"
             raise NoResponseError(
                 f"Cannot determine whether {batch} was committed: {ending.value}. Try again."
             )
@@ -282,7 +282,7 @@ class DeadLetterSender:
 
     async def _enqueue(self, prepared: OutgoingRecord) -> None:
         """Add a record to the batch and flush when it is full, or send the record alone as its cause's trial."""
-        cause = prepared.letter.cause
+        cause = prepared.dead_letter.cause
         is_worth_trying = self._choice.causes[cause] > 1 or self.due == 1
         if self._change.wait_s and is_worth_trying and cause not in self._tried_causes:
             self._tried_causes.add(cause)
@@ -303,16 +303,16 @@ class DeadLetterSender:
         written = await self._flush()
         if written is None:
             # If it was rejected, the next record is the trial.
-            self._tried_causes.discard(prepared.letter.cause)
+            self._tried_causes.discard(prepared.dead_letter.cause)
             return
         wait_s = self._change.wait_s
         self._context.report_waiting(
-            f"Sent the first record for cause {prepared.letter.cause.id}. Waiting {wait_s}s to see if it fails again."
+            f"Sent the first record for cause {prepared.dead_letter.cause.id}. Waiting {wait_s}s to see if it fails again."
         )
         if await watch.wait_for_return(
             lambda dead_letter: _is_trial_record(dead_letter, prepared, written), wait_s, self._tally.stop
         ):
-            self._tally.came_back.append(prepared.letter.cause)
+            self._tally.came_back.append(prepared.dead_letter.cause)
         elif self.due == 1 and not self._tally.stop.is_set():
             self.notes.append(f"The record did not fail again within {wait_s}s.")
 
@@ -353,7 +353,7 @@ class DeadLetterSender:
         delivery = await (self._write_without_transaction if is_plain else self._write_in_transaction)(batch)
         for item, error in delivery.rejected:
             self.left[str(error)] += 1
-            self._rejected.setdefault(str(error), (error, []))[1].append(item.letter.id)
+            self._rejected.setdefault(str(error), (error, []))[1].append(item.dead_letter.id)
         return delivery.written
 
     async def _write_without_transaction(self, batch: Sequence[OutgoingRecord]) -> Delivery:
@@ -415,7 +415,10 @@ def _journal_batch(
 ) -> JournalBatch:
     """Return the journal entry for a batch of records."""
     return JournalBatch(
-        tuple(item.letter.id for item in batch), written, tuple(item.topic for item in batch), tuple(receipts)
+        tuple(item.dead_letter.id for item in batch),
+        written,
+        tuple(item.topic for item in batch),
+        tuple(receipts),
     )
 
 
@@ -431,7 +434,7 @@ def _error_with_position(failed: OutgoingRecord, error: AdapterError) -> Adapter
     """Return the error, with the record's position if a broker rejected it."""
     if not isinstance(error, RequestError):
         return error
-    message = f"Cannot send back the dead letter at {_format_positions([failed.letter.id])}: {error}"
+    message = f"Cannot send back the dead letter at {_format_positions([failed.dead_letter.id])}: {error}"
     return with_message(error, message)
 
 

@@ -227,7 +227,7 @@ async def may_have_hidden_offsets(admin: AdminClient, there: CurrentGroup) -> bo
 
 
 async def reject_hidden_topics(
-    admin: AdminClient, there: CurrentGroup, topics: Collection[str], undone: str
+    admin: AdminClient, there: CurrentGroup, topics: Collection[str], not_done_text: str
 ) -> None:
     """Raise AuthorizationError if the principal may not describe one of the topics.
 
@@ -244,7 +244,7 @@ async def reject_hidden_topics(
     if hidden:
         code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
         names = ", ".join(sorted(hidden))
-        text = f"{undone}: you are not authorized to read its offsets on {names}. Requires Describe on topic {names}."
+        text = f"{not_done_text}: you are not authorized to read its offsets on {names}. Requires Describe on topic {names}."
         raise AuthorizationError(code, error_code_name(code), text)
 
 

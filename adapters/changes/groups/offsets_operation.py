@@ -86,7 +86,7 @@ class OffsetsOperation(Operation[O]):
         """Return the message for a change that succeeded."""
 
     @abstractmethod
-    def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
+    def refusal_reason(self, key: TopicPartition, result: ChangeResult) -> str | None:
         """Return the operation's own explanation of a partition's error, or None to use the broker's."""
 
     def _targets(self, change: O) -> Mapping[TopicPartition, int | None]:
@@ -145,7 +145,7 @@ class OffsetsOperation(Operation[O]):
         """Return the exception for a partition whose offset change was refused."""
         not_done = f"{change.group} was not changed"
         reason = self.refusal_reason(key, result)
-        on_group, on_topic = self.documented_changes[0].rights
+        on_group, on_topic = self.documented_changes[0].permissions
         needs = f"{on_group.operation} on group {change.group} and {on_topic.operation} on topic {key[0]}"
         return refusal_error(
             result, not_done, None if reason is None else f"{not_done}: {reason}.", needs=needs

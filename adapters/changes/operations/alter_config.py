@@ -144,7 +144,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
         """Return the AlterConfigs permission required on the topic, or on the cluster for broker configs."""
         if change.owner.kind is ConfigResourceType.GROUP:
             return ()  # Not every release lists AlterConfigs among a group's authorized operations.
-        return self.documented_change(change).rights[0].requirements_for((change.owner.name,))
+        return self.documented_change(change).permissions[0].requirements_for((change.owner.name,))
 
     def documented_change(self, change: AlterConfig) -> DocumentedChange:
         kinds = (ConfigResourceType.TOPIC, ConfigResourceType.BROKER, ConfigResourceType.GROUP)

@@ -85,7 +85,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         DocumentedChange(
             "change configs of several topics",
             "config set, config delete",
-            *_SINGLE_OPERATION.documented_changes[0].rights,
+            *_SINGLE_OPERATION.documented_changes[0].permissions,
         ),
     )
     done = "changed"
@@ -254,7 +254,7 @@ def _build_evidence(
     text += f" {settled} already had these values." if settled else ""
     others = (text,) if done and unverified else ()  # "Changed 0" would say that none was.
     is_complete = len(progress.sent) == count
-    states = progress.sentences() if not is_complete and (change.patterns or count > TOPICS_PER_BATCH) else ()
+    states = progress.messages() if not is_complete and (change.patterns or count > TOPICS_PER_BATCH) else ()
     return ChangeEvidence(
         lost,
         not unverified,

@@ -103,7 +103,7 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
     async def plan(self, context: PlanContext, change: BalanceDisks) -> PlanDraft:
         cluster_id = context.identity.cluster_id
         placement = change.placement or await _plan_placement(context, change)
-        journal = MoveJournal.create(context.state_folder, cluster_id, placement.moves, change.settings)
+        journal = MoveJournal.create(context.state_directory, cluster_id, placement.moves, change.settings)
         pace, existing = await check_existing_rates(context, journal, change.settings)
         change = replace(change, placement=placement, journal=journal, expected_throttle=pace.throttle)
         draft = PlanDraft(

@@ -93,7 +93,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
             else f"The reassignment of {counted(len(running), 'partition')} is still running and will continue "
             "unthrottled."
         )
-        unfinished = await unfinished_run_notes(context.state_folder, context.identity.cluster_id)
+        unfinished = await unfinished_run_notes(context.state_directory, context.identity.cluster_id)
         return PlanDraft(
             ClearThrottle(throttles.topics, tuple(sorted(throttles.brokers)), unchecked),
             request="IncrementalAlterConfigs: delete the throttle configs",

@@ -57,10 +57,10 @@ class CreateAclsOperation(AclChangeOperation[CreateAcls]):
     unseen = "The ACLs were accepted, but the queried broker does not report them yet."
 
     def command_args(self, change: CreateAcls) -> tuple[str, ...]:
-        return ("acl", "create", *acl_command_args(change.asked or change.entries)[0])
+        return ("acl", "create", *acl_command_args(change.requested or change.entries)[0])
 
     def kafka_command_args(self, change: CreateAcls) -> tuple[str, ...]:
-        args = kafka_acl_args(change.asked or change.entries)
+        args = kafka_acl_args(change.requested or change.entries)
         return ("kafka-acls.sh", "--add", *args) if args else ()
 
     async def plan(self, context: PlanContext, change: CreateAcls) -> PlanDraft:

@@ -48,7 +48,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
     done = "created"
     verb = "create"
     request = ("POST", "")
-    undone_by = "delete"
+    undo_verb = "delete"
     fields = (
         CONNECTOR,
         Field("file", "File", metavar="FILE", is_needed=True, is_file=True, is_for_shell=True),

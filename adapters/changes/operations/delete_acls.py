@@ -60,16 +60,16 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
 
     def split_into_commands(self, change: DeleteAcls) -> tuple[DeleteAcls, ...]:
         """Return one part per ACL if the ACLs, such as those marked in the console, do not fit one command."""
-        if len(acl_command_args(change.asked or change.entries)) == 1:
+        if len(acl_command_args(change.requested or change.entries)) == 1:
             return (change,)
         return tuple(DeleteAcls((entry,)) for entry in change.entries)
 
     def command_args(self, change: DeleteAcls) -> tuple[str, ...]:
         confirmed = ("--confirm", self.confirmation(change).expected)
-        return ("acl", "delete", *acl_command_args(change.asked or change.entries)[0], *confirmed)
+        return ("acl", "delete", *acl_command_args(change.requested or change.entries)[0], *confirmed)
 
     def kafka_command_args(self, change: DeleteAcls) -> tuple[str, ...]:
-        args = kafka_acl_args(change.asked or change.entries)
+        args = kafka_acl_args(change.requested or change.entries)
         return ("kafka-acls.sh", "--remove", *args) if args else ()
 
     async def plan(self, context: PlanContext, change: DeleteAcls) -> PlanDraft:

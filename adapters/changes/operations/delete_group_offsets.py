@@ -166,9 +166,9 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         """Return the success message."""
         return f"Deleted {counted(len(change.offsets), 'offset')} from group {change.group}."
 
-    def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
+    def refusal_reason(self, key: TopicPartition, result: ChangeResult) -> str | None:
         """Return a failure reason if the group is still consuming the partition's topic, or None for other errors."""
-        is_consumed = told.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
+        is_consumed = result.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
         return f"its members are consuming {key[0]}. Stop them first" if is_consumed else None
 
 

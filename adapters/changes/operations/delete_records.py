@@ -255,7 +255,7 @@ _PartitionResults = dict[int, DeletedRecords | _NoResponse]
 def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str | None) -> ChangeEvidence:
     """Combine the per-partition results into evidence. Raises an AdapterError if every partition definitely failed."""
     responses = {index: result for index, result in results.items() if isinstance(result, DeletedRecords)}
-    rejected = {index: result.told for index, result in responses.items() if result.told.code}
+    rejected = {index: result.status for index, result in responses.items() if result.status.code}
     unsent = {
         index: result.why
         for index, result in results.items()
@@ -350,7 +350,7 @@ async def _delete_with_retries(context: ApplyContext, change: DeleteRecords) -> 
         return [
             index
             for index, result in results.items()
-            if isinstance(result, _NoResponse) or is_retriable(result.told.code)
+            if isinstance(result, _NoResponse) or is_retriable(result.status.code)
         ]
 
     async def attempt() -> list[int]:
@@ -372,7 +372,7 @@ def _is_response_lost(result: DeletedRecords | _NoResponse) -> bool:
 
 
 def _is_success(result: DeletedRecords | _NoResponse) -> bool:
-    return isinstance(result, DeletedRecords) and not result.told.code
+    return isinstance(result, DeletedRecords) and not result.status.code
 
 
 async def _confirm_deletions(
@@ -429,7 +429,7 @@ def _normalize_result(
         return DeletedRecords(ChangeResult(result.code, str(result)), None)
     if isinstance(result, AdapterError):
         return _NoResponse(f"cannot reach broker {leader} ({result})")
-    if isinstance(result, DeletedRecords) and result.told.code == ErrorCode.REQUEST_TIMED_OUT:
+    if isinstance(result, DeletedRecords) and result.status.code == ErrorCode.REQUEST_TIMED_OUT:
         # The leader has deleted the records, and is waiting for the other replicas.
         return _NoResponse(f"The request timed out on broker {leader}.", was_sent=True)
     return result

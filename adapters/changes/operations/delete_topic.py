@@ -204,7 +204,9 @@ async def _expecting_no_writes(
     now_ms = int(time.time() * 1000)
     last_ms = impact.last_write_ms
     # Timestamps can hide writes. Without a memory of the refusal, each new plan would be refused too.
-    written = LastAttempt(context.state_folder, "written", context.identity.cluster_id, "topic", topic.name)
+    written = LastAttempt(
+        context.state_directory, "written", context.identity.cluster_id, "topic", topic.name
+    )
     may_grow = not impact.is_empty and last_ms is not None and abs(now_ms - last_ms) < _RECENT_WRITE_MS
     if not (impact.is_empty or may_grow):
         may_grow = written.was_within(_REMEMBERED_S) or (

@@ -67,7 +67,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
     change = DeleteTopics
     documented_changes = (
         DocumentedChange(
-            "delete several topics", "topic delete", *_SINGLE_OPERATION.documented_changes[0].rights
+            "delete several topics", "topic delete", *_SINGLE_OPERATION.documented_changes[0].permissions
         ),
     )
     done = "deleted"

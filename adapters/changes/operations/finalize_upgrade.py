@@ -195,7 +195,7 @@ def _objections(
     release = parse_release(change.release_version)
     steps = remaining_steps(facts, release)
     if steps and steps[0] is not Step.FINALIZE_FEATURES:
-        return [" ".join(_earlier_step_sentences(facts, steps[0], change))], []
+        return [" ".join(_earlier_step_messages(facts, steps[0], change))], []
     blockers = []
     warnings = []
     for finding in build_report(facts, release, format_command).findings:
@@ -209,7 +209,7 @@ def _objections(
     return blockers, warnings
 
 
-def _earlier_step_sentences(facts: UpgradeFacts, step: Step, change: FinalizeUpgrade) -> Iterator[str]:
+def _earlier_step_messages(facts: UpgradeFacts, step: Step, change: FinalizeUpgrade) -> Iterator[str]:
     """Explain which step must come before finalizing."""
     release = parse_release(change.release_version)
     if step is Step.UPGRADE_NODES:

@@ -22,7 +22,7 @@ class PauseConnectorOperation(ConnectorOperation[PauseConnector]):
     done = "paused"
     verb = "pause"
     request = ("PUT", "/pause")
-    undone_by = "resume"
+    undo_verb = "resume"
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         """Return whether the connector is paused and none of its tasks is running."""

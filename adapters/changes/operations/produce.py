@@ -255,7 +255,7 @@ class ProduceOperation(Operation[Produce]):
         topic, configs = await asyncio.gather(
             _require_topic(context.admin, change), _read_configs(context.admin, change.topic)
         )
-        change = replace(change, seen=topic, configs=configs, state_directory=context.state_folder)
+        change = replace(change, seen=topic, configs=configs, state_directory=context.state_directory)
         placement = None
         if change.has_keys and change.detects_partitioner:
             placement = await _detect_partitioner(context.admin, change, context.target.timeout_s)
@@ -301,7 +301,7 @@ class ProduceOperation(Operation[Produce]):
         if stage is ChangeStage.CHECKING:
             return super().interruption_message(change, stage)
         written = f"Interrupted. {_written_count_text(change.tally)} to {change.topic}."
-        return " ".join((written, *_line_sentences(change.tally)))
+        return " ".join((written, *_line_messages(change.tally)))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Produce) -> ChangeEvidence:
         writer = await (change.writer or _create_writer(context.admin, change))
@@ -380,7 +380,7 @@ async def _detect_partitioner(admin: AdminClient, change: Produce, timeout_s: fl
 def _with_placement_advice(harm: Harm) -> Harm:
     """Name the options that put a key in its partition, which confirming the harm does not."""
     advice = "Choose the key's partition with --partition, or with --keep-partition for lines of `ktui tail --json`."
-    return replace(harm, sentence=f"{harm.sentence} {advice}")
+    return replace(harm, message=f"{harm.message} {advice}")
 
 
 def _previewed_harms(placement: KeyPlacement | None) -> tuple[HarmCheck, ...]:
@@ -541,7 +541,7 @@ def _handle_write_error(change: Produce, error: AdapterError) -> ChangeEvidence:
     """
     tally = change.tally
     progress = [f"{_written_count_text(tally)} before the error."] if tally.records else []
-    progress += _line_sentences(tally)
+    progress += _line_messages(tally)
     text = " ".join((f"{str(error).rstrip('.')}.", *progress)) if progress else str(error)
     match error:
         case AuthorizationError():
@@ -560,9 +560,9 @@ def _handle_write_error(change: Produce, error: AdapterError) -> ChangeEvidence:
     return acknowledged_evidence(text, is_whole=False)
 
 
-def _line_sentences(tally: ProduceProgress) -> Iterator[str]:
+def _line_messages(tally: ProduceProgress) -> Iterator[str]:
     if tally.lines is not None:
-        yield from tally.lines.sentences()
+        yield from tally.lines.messages()
 
 
 def _written_count_text(tally: ProduceProgress) -> str:

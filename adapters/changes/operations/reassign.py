@@ -411,9 +411,9 @@ async def _with_files(
             require_room(
                 await read_disks(context.admin, moves, context.identity.brokers), moves, change.limit
             )
-        return replace(change, original=original, rollback_path=new_rollback_path(context.state_folder))
+        return replace(change, original=original, rollback_path=new_rollback_path(context.state_directory))
     cluster_id = context.identity.cluster_id
-    if (unfinished := await asyncio.to_thread(find_journal, context.state_folder, cluster_id)) is not None:
+    if (unfinished := await asyncio.to_thread(find_journal, context.state_directory, cluster_id)) is not None:
         raise unfinished_run_error(unfinished)
     disks = await read_disks(context.admin, moves, context.identity.brokers)
     log_dirs = {
@@ -426,7 +426,7 @@ async def _with_files(
         change.moves_per_broker,
     )
     journal = MoveJournal.create(
-        context.state_folder,
+        context.state_directory,
         cluster_id,
         (
             replace(move, size=disks.size_of(move), log_dirs=log_dirs.get(move.partition, {}))
@@ -482,7 +482,7 @@ async def _check_drain(context: PlanContext, change: Reassign) -> tuple[str, ...
             raise PreconditionError("BROKER_NOT_EMPTY", text)
     if not change.moves:
         raise _nothing_to_reassign_error(hidden)
-    return () if hidden is None else (hidden.sentence,)
+    return () if hidden is None else (hidden.message,)
 
 
 async def _tidy_up(
@@ -520,7 +520,7 @@ def _nothing_to_reassign_error(hidden: HiddenReplicasWarning | None) -> RequestE
     """
     if hidden is None:
         return NothingToDoError(_NOTHING_TO_REASSIGN)
-    text = f"Nothing was reassigned: the broker has no replicas of topics that you can describe. {hidden.sentence}"
+    text = f"Nothing was reassigned: the broker has no replicas of topics that you can describe. {hidden.message}"
     if hidden.is_down:
         return NothingToDoError(text)
     return AuthorizationError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "TOPIC_AUTHORIZATION_FAILED", text)

@@ -258,9 +258,9 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         to = f" to {change.time_text}" if change.time_text else ""
         return f"Reset the offsets of {change.group} in {counted(len(change.moves), 'partition')}{to}."
 
-    def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
+    def refusal_reason(self, key: TopicPartition, result: ChangeResult) -> str | None:
         """Return a failure reason if the group has gained members, or None for other errors."""
-        return "it now has active members" if told.code in ACTIVE_GROUP_CODES else None
+        return "it now has active members" if result.code in ACTIVE_GROUP_CODES else None
 
 
 def _check_group(change: ResetOffsets, group: CurrentGroup) -> None:

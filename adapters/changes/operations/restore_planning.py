@@ -70,7 +70,7 @@ class RestorePlanner:
 
     def __init__(self, context: PlanContext, change: RestoreTopic, backup: VerifiedBackup) -> None:
         self._context = context
-        self._change = replace(change, state_folder=context.state_folder, connection=context.target)
+        self._change = replace(change, state_directory=context.state_directory, connection=context.target)
         self._backup = backup
         self._header = backup.header
         self._warnings = list(backup_warnings(backup.header, backup.trailer))

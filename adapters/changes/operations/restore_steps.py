@@ -202,7 +202,7 @@ class RestoreRun:
             evidence = await AlterConfigOperation().apply(self._context, self._plan, change)
         except AdapterError as error:
             return [str(error), append_time_advice(self._change)]
-        return [] if evidence.is_confirmed else [*evidence.sentences, append_time_advice(self._change)]
+        return [] if evidence.is_confirmed else [*evidence.messages, append_time_advice(self._change)]
 
     def _retry_advice(self, error: AdapterError) -> str:
         """Return the advice on starting again, with the config that keeps the same error from recurring."""
@@ -237,14 +237,14 @@ class RestoreRun:
         except AdapterError as error:
             return str(error)
         if not evidence.is_confirmed or not evidence.is_complete:
-            return " ".join(evidence.sentences)
+            return " ".join(evidence.messages)
         proof = Proof(True, partial(operation.has_taken_effect, context.admin, change))
         return None if await self._context.wait_for_proof(proof) else "its new offsets could not be read back"
 
     def _save_offsets(self, group: str, offsets: Mapping[TopicPartition, int]) -> str:
         """Save offsets that were not committed, and return the advice on how to commit them later."""
         text = format_offsets_csv({group: offsets})
-        path = self._change.state_folder / f"restored-offsets-{time.time_ns()}.csv"
+        path = self._change.state_directory / f"restored-offsets-{time.time_ns()}.csv"
         try:
             write_private(path, text.encode(), sync=True)
         except OSError as error:

@@ -30,7 +30,7 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
     done = "resumed"
     verb = "resume"
     request = ("PUT", "/resume")
-    undone_by = "pause"
+    undo_verb = "pause"
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         """Return whether the connector has left the paused or stopped state and no task is paused."""

@@ -165,13 +165,13 @@ class SendBackOperation(Operation[SendBack]):
 
         They are only known after planning. Until then, this is the `to` topic or the dead-letter topic.
         """
-        if change.choice is None or not change.choice.letters:
+        if change.choice is None or not change.choice.record_ids:
             return ChangeSubject.topics(change.to or change.topic)
         return ChangeSubject.topics(*sorted(change.choice.by_target))
 
     def required_permissions(self, change: SendBack) -> tuple[PermissionRequirement, ...]:
         """Return the Write permission for each target topic. Planning has already proved Read access."""
-        if change.choice is not None and not change.choice.letters:
+        if change.choice is not None and not change.choice.record_ids:
             return ()
         return tuple(
             PermissionRequirement.topic(AclOperation.WRITE, name) for name in self.subject(change).names
@@ -216,7 +216,7 @@ class SendBackOperation(Operation[SendBack]):
             await require_topic(admin, change.to)
         choice, harms = await _select_without_superseded(context, change, log)
         faults = log.error_messages()
-        if not choice.letters and not choice.superseded:
+        if not choice.record_ids and not choice.superseded:
             raise _nothing_to_send_error(change, choice, faults)
         choice.in_transactions = not change.without_transactions and await _may_use_transactions(
             admin, change
@@ -227,7 +227,7 @@ class SendBackOperation(Operation[SendBack]):
         readers = {name: groups for name, (groups, _) in consumers.items()}
         return PlanDraft(
             replace(change, choice=choice, tally=SendBackProgress(stop=change.tally.stop)),
-            request=f"Produce {plan_text.format_dead_letter_count(len(choice.letters))} from {change.topic}",
+            request=f"Produce {plan_text.format_dead_letter_count(len(choice.record_ids))} from {change.topic}",
             undo=f"Not possible: produced records cannot be recalled. The dead letters remain in {change.topic}.",
             receiver="the partition leaders",
             facts=(
@@ -271,7 +271,7 @@ class SendBackOperation(Operation[SendBack]):
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: SendBack) -> ChangeEvidence:
         choice = change.choice
         assert choice is not None
-        if not choice.letters:
+        if not choice.record_ids:
             text = f"{self.not_done_text(change)}, because they would replace newer values."
             return acknowledged_evidence(text, is_whole=False)
         planned_skips = len(choice.superseded)
@@ -315,14 +315,14 @@ async def _select_without_superseded(
     """Select the dead letters, and return the harms of those that may replace newer values in a compacted topic."""
     select = partial(_select_dead_letters, context, log=log, skips_unwritable=True)
     choice = await select(change)
-    if not choice.letters and any(target and target.is_unwritable for target in choice.targets.values()):
+    if not choice.record_ids and any(target and target.is_unwritable for target in choice.targets.values()):
         # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
         return await select(change, skips_unwritable=False), ()
     scans, harms = await _scan_compacted(context, change, choice)
     if not _has_superseded(scans.values()):
         choice.newer_values = scans
         return choice, harms
-    if len(choice.letters) == change.first:  # Later dead letters take the place of the skipped ones.
+    if len(choice.record_ids) == change.first:  # Later dead letters take the place of the skipped ones.
         scans, harms = await _scan_compacted(context, change, await select(replace(change, first=None)))
     choice = await select(change, newer_values=scans)
     return choice, tuple(harm for harm in harms if harm.resource in choice.by_target)
@@ -372,7 +372,7 @@ async def _select_dead_letters(
 ) -> SendBackSelection:
     """Read the dead-letter topic and the journal of earlier runs, and select the dead letters to send."""
     spans = await log.spans()
-    path = journal_path(context.state_folder, context.identity.cluster_id, log.name, log.id)
+    path = journal_path(context.state_directory, context.identity.cluster_id, log.name, log.id)
     firsts = {partition: span.start for partition, span in spans.items()}
     choice = SendBackSelection(
         log.id, path, firsts, Masks(context.target.mask_rules), skips_unwritable=skips_unwritable
@@ -381,16 +381,16 @@ async def _select_dead_letters(
     sent = await asyncio.to_thread(read_journal, path)
     if sent.last is not None:
         ending = await check_batch_outcome(context.admin, sent.last)
-        if ending in (BatchOutcome.OPEN, BatchOutcome.UNTOLD):
-            choice.broken_off = len(sent.last.letters), ending
+        if ending in (BatchOutcome.OPEN, BatchOutcome.UNKNOWN):
+            choice.broken_off = len(sent.last.record_ids), ending
         sent.resolve_pending(is_stored=ending is BatchOutcome.COMMITTED)
     choice.history = sent.by_target
     choice.lost = await find_lost_deliveries(context.admin, sent)
     if change.only is not None:
         partition, offset = change.only
         spans = {partition: range(offset, offset + 1)} if offset in spans.get(partition, ()) else {}
-    await select_dead_letters(context.admin, change, choice, log.records(spans), sent.letters)
-    if change.only is None and len(choice.letters) != change.first:
+    await select_dead_letters(context.admin, change, choice, log.records(spans), sent.record_ids)
+    if change.only is None and len(choice.record_ids) != change.first:
         choice.unread = log.error_messages()
     return choice
 
@@ -400,7 +400,7 @@ def _missing_cause_warnings(change: SendBack, choice: SendBackSelection) -> list
 
     There is no warning if `first` ended the scan early, since the cause may appear later in the topic.
     """
-    is_fully_read = len(choice.letters) != change.first
+    is_fully_read = len(choice.record_ids) != change.first
     absent = [cause for cause in change.causes if cause not in choice.met]
     return (
         [f"{change.topic} has no dead letters with cause {', '.join(absent)}."]
@@ -469,7 +469,7 @@ def _all_sent_evidence(change: SendBack, notes: tuple[str, ...]) -> ChangeEviden
     if change.choice.unread:
         message = f"{_sent_summary(change)}, but there may be more. {' '.join(change.choice.unread)}"
         return acknowledged_evidence(message, is_whole=False, notes=notes)
-    if change.choice.superseded or (change.choice.left and len(change.choice.letters) != change.first):
+    if change.choice.superseded or (change.choice.left and len(change.choice.record_ids) != change.first):
         others = counted(change.choice.left.total(), "other dead letter")
         return acknowledged_evidence(
             f"{_sent_summary(change)}. {others} could not be sent.", is_whole=False, notes=notes

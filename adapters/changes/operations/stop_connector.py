@@ -27,7 +27,7 @@ class StopConnectorOperation(ConnectorOperation[StopConnector]):
     verb = "stop"
     confirm_option = CONFIRM_BY_NAME
     request = ("PUT", "/stop")
-    undone_by = "resume"
+    undo_verb = "resume"
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         """Return whether the connector is stopped and has no tasks."""

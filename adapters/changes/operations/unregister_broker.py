@@ -142,7 +142,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
 async def _is_registered(admin: AdminClient, broker: int) -> bool | None:
     """Return whether the broker is registered, or None before Kafka 4.0, which does not report fenced brokers."""
     described = await admin.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster)
-    if not described.tells_fenced:
+    if not described.reports_fenced:
         return None
     return any(node.id == broker for node in described.brokers)
 

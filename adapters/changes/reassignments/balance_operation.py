@@ -65,10 +65,10 @@ class BalanceOperation(Operation[C]):
 
 async def require_journal(context: PlanContext) -> MoveJournal:
     """Read the journal of the cluster's unfinished balance. Raises NothingToDoError if there is none."""
-    journal = await asyncio.to_thread(find_journal, context.state_folder, context.identity.cluster_id)
+    journal = await asyncio.to_thread(find_journal, context.state_directory, context.identity.cluster_id)
     if journal is None:
         raise NothingToDoError(
-            f"No unfinished balance of this cluster is saved in {context.state_folder}. A balance can only be "
+            f"No unfinished balance of this cluster is saved in {context.state_directory}. A balance can only be "
             "resumed or cancelled by the user who started it, on the same machine. To stop someone else's, run: "
             + suggest("partition", "cancel", "--all")
         )

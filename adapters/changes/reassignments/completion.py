@@ -27,7 +27,7 @@ MisplacedPartitions = Mapping[TopicPartition, Replicas | None]
 
 
 async def wait_for_reassignments(
-    context: ApplyContext, asked: Mapping[TopicPartition, Replicas], throttle: ReassignmentThrottle
+    context: ApplyContext, requested: Mapping[TopicPartition, Replicas], throttle: ReassignmentThrottle
 ) -> MisplacedPartitions | Unknown:
     """Wait until the reassignments have ended, and return the partitions that are not on their target brokers.
 
@@ -38,15 +38,15 @@ async def wait_for_reassignments(
     while True:
         running = await _list_with_retries(context)
         throttle.note_running(running)
-        moving = asked.keys() & running.keys()
+        moving = requested.keys() & running.keys()
         if moving:
             deadline = context.patience.deadline()
-            done = len(asked) - len(moving)
-            context.report_waiting(f"Reassigning: {done:,} of {counted(len(asked), 'partition')} done.")
+            done = len(requested) - len(moving)
+            context.report_waiting(f"Reassigning: {done:,} of {counted(len(requested), 'partition')} done.")
             await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
             continue
         # If a partition is neither moving nor in place, the metadata may just be stale.
-        misplaced = await _find_misplaced(context.admin, asked)
+        misplaced = await _find_misplaced(context.admin, requested)
         if misplaced == {} or not await context.patience.pause(deadline):
             return misplaced
 

@@ -26,7 +26,7 @@ _TIMEOUT_S: Final = 10.0
 class HiddenReplicasWarning:
     """A warning that a drained broker may still hold replicas that the principal cannot see."""
 
-    sentence: str
+    message: str
     is_down: bool = False
     """Whether the broker is down and therefore could not be checked."""
 

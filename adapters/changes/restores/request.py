@@ -75,7 +75,7 @@ class RestoreTopic(Change):
     backup: VerifiedBackup | None = None
     target: RestoreTarget | None = None
     """Set during planning, like the fields below."""
-    state_folder: Path = Path()
+    state_directory: Path = Path()
     connection: ConnectionConfig = field(default_factory=ConnectionConfig, repr=False, compare=False)
     allows_expiry: bool = field(default=False, kw_only=True)
     is_preview: bool = field(default=False, kw_only=True)

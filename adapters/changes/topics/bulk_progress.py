@@ -25,9 +25,9 @@ class BulkProgress:
         self.done: set[str] = set()
 
     def interruption_message(self) -> str:
-        return " ".join(("Interrupted.", *self.sentences()))
+        return " ".join(("Interrupted.", *self.messages()))
 
-    def sentences(self) -> Iterator[str]:
+    def messages(self) -> Iterator[str]:
         """Yield the topics in each state, and how to finish."""
         states: dict[str, Callable[[str], bool]] = {
             self._verb.capitalize(): lambda name: name in self.done,

@@ -59,4 +59,4 @@ def topic_or_none(result: TopicDescription | RequestError) -> TopicDescription |
 
 def doubt_warnings(*topics: TopicDescription) -> tuple[str, ...]:
     """Return a plan's warnings about topics whose offsets may come from a stale leader."""
-    return tuple(dict.fromkeys(topic.doubt.sentence for topic in topics if topic.doubt is not None))
+    return tuple(dict.fromkeys(topic.doubt.message for topic in topics if topic.doubt is not None))

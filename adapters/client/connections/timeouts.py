@@ -21,10 +21,10 @@ RECHECK_S: Final = 0.1
 """How often to check a deadline that is on hold."""
 _PAUSE_S: Final = 0.5
 """A timer that fires this late shows that the process was stopped or the event loop was blocked."""
-_MAX_STRETCH: Final = 12
+_MAX_EXTENSION: Final = 12
 """The factor by which progress may extend a timeout."""
 _MIN_BYTES_PER_S: Final = 2_000
-"""A response that arrives at least this fast may exceed `_MAX_STRETCH`."""
+"""A response that arrives at least this fast may exceed `_MAX_EXTENSION`."""
 _MAX_TRANSFER_S: Final = 600.0
 _UPLOAD_BYTES_PER_ROUND_TRIP: Final = 16_000
 """TCP's initial window. Socket buffers and tunnels hide the real progress of an upload."""
@@ -85,7 +85,7 @@ class ResponseDeadline:
         arriving = [other.heard_at() for other in self._node.awaited if other.partial_bytes]
         transfer_s = min(own.partial_bytes / _MIN_BYTES_PER_S, _MAX_TRANSFER_S)
         return min(
-            max((start, *arriving)) + self._allowed_s, start + _MAX_STRETCH * self._allowed_s + transfer_s
+            max((start, *arriving)) + self._allowed_s, start + _MAX_EXTENSION * self._allowed_s + transfer_s
         )
 
     @property
@@ -113,7 +113,7 @@ class _Budget:
             self._spent_s += min(now - self._checked_at, _PAUSE_S)
         self._checked_at = now
         allowed_s = self._seconds + (0.0 if network is None else network.connect_allowance_s())
-        left_s = min(allowed_s - self._spent_s, self._started_at + _MAX_STRETCH * allowed_s - now)
+        left_s = min(allowed_s - self._spent_s, self._started_at + _MAX_EXTENSION * allowed_s - now)
         return (
             asyncio.get_running_loop().time() + min(left_s, RECHECK_S) if left_s > 0.001 else self._started_at
         )

@@ -114,15 +114,15 @@ def error_for_code(code: int, message: str | None = None, *, needs: str | None =
 
 
 def raise_for_code(
-    code: int, message: str | None = None, *, needs: str | None = None, asked: str | None = None
+    code: int, message: str | None = None, *, needs: str | None = None, api_name: str | None = None
 ) -> None:
     """Raise the exception for an error code, unless the code is 0.
 
-    `needs` names the required permission. `asked` names the request, and turns a code that means that the
+    `needs` names the required permission. `api_name` names the request, and turns a code that means that the
     server does not implement it into NotSupportedError.
     """
     if not code:
         return
-    if asked is not None and code in _UNSUPPORTED_CODES:
-        raise NotSupportedError(f"the server does not support {asked} ({error_code_name(code)})")
+    if api_name is not None and code in _UNSUPPORTED_CODES:
+        raise NotSupportedError(f"the server does not support {api_name} ({error_code_name(code)})")
     raise error_for_code(code, message, needs=needs)

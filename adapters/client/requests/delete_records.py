@@ -15,10 +15,10 @@ from ktui.frozen import frozen
 class DeletedRecords:
     """The result of deleting records from one partition.
 
-    `told` is the leader's result, and `earliest` is the new log start offset.
+    `status` is the leader's result, and `earliest` is the new log start offset.
     """
 
-    told: ChangeResult
+    status: ChangeResult
     earliest: int | None
 
 

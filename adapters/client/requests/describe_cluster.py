@@ -42,7 +42,7 @@ class ClusterDescription:
 
     cluster_id: str | None
     brokers: tuple[DescribedBroker, ...]
-    tells_fenced: bool
+    reports_fenced: bool
     """Whether `brokers` would include fenced brokers."""
     operations: frozenset[AclOperation] | None = None
     """The principal's authorized operations on the cluster, if they were requested and reported."""
@@ -66,7 +66,7 @@ async def describe_cluster(link: Link, *, include_operations: bool = False) -> C
     return ClusterDescription(
         response.cluster_id,
         brokers,
-        tells_fenced=response.__version__ >= 2,
+        reports_fenced=response.__version__ >= 2,
         operations=decode_authorized_operations(response.cluster_authorized_operations),
     )
 
@@ -115,5 +115,5 @@ async def _describe_with_metadata(link: Link, *, include_operations: bool) -> Cl
     header = (await run_steps(MetadataDecoder().decode_named(raw))).header
     brokers = tuple(DescribedBroker(b.id, b.host, b.port, b.rack) for b in header.brokers)
     return ClusterDescription(
-        header.cluster_id, brokers, tells_fenced=False, operations=header.cluster_operations
+        header.cluster_id, brokers, reports_fenced=False, operations=header.cluster_operations
     )

@@ -68,7 +68,7 @@ def _raise_for_error(code: int, message: str | None, partition: Any) -> None:
             partition.leader_id if is_reported else None,
             partition.leader_epoch if is_reported else None,
         )
-    raise_for_code(code, message, needs=_PERMISSION, asked=ApiKey.DESCRIBE_QUORUM.title)
+    raise_for_code(code, message, needs=_PERMISSION, api_name=ApiKey.DESCRIBE_QUORUM.title)
 
 
 def _parse_quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping[str, Address]]]:

@@ -30,13 +30,13 @@ class FetchedTopic:
 
 
 async def fetch(
-    link: Link, topic: FetchedTopic, asks: Sequence[PartitionFetch], terms: FetchOptions
+    link: Link, topic: FetchedTopic, partitions: Sequence[PartitionFetch], terms: FetchOptions
 ) -> FetchResponse:
-    """Fetch the partitions in `asks` from one broker, with the options in `terms`.
+    """Fetch the partitions in `partitions` from one broker, with the options in `terms`.
 
     Raises AdapterError if the whole request fails. Per-partition errors are in the response's `parts`.
     """
-    return (await fetch_topics(link, [TopicFetch(topic.name, topic.id, asks)], terms))[0]
+    return (await fetch_topics(link, [TopicFetch(topic.name, topic.id, partitions)], terms))[0]
 
 
 async def fetch_topics(

@@ -91,7 +91,7 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
                 occupied[directory.path] = sum(held)
         wire.tags()
         wire.end_response()
-    raise_for_code(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
+    raise_for_code(code, needs=_PERMISSION, api_name=ApiKey.DESCRIBE_LOG_DIRS.title)
     if not directories:
         # A broker always has a directory. Before version 3, an empty list means a missing permission.
         raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)

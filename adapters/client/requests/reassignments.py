@@ -33,7 +33,7 @@ async def list_reassignments(link: Link, *, timeout_s: float = 10.0) -> dict[str
             response.error_code,
             response.error_message,
             needs="Describe on Cluster",
-            asked=ApiKey.LIST_PARTITION_REASSIGNMENTS.title,
+            api_name=ApiKey.LIST_PARTITION_REASSIGNMENTS.title,
         )
     return {
         topic.name: {

@@ -70,7 +70,7 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
             if topic is None:
                 raise ProtocolError(f"DescribeTopicPartitions: the response does not include topic {name}")
             api_name = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
-            raise_for_code(topic.error_code, needs=f"Describe on topic {name}", asked=api_name)
+            raise_for_code(topic.error_code, needs=f"Describe on topic {name}", api_name=api_name)
         before = len(rows)
         rows |= {part.partition_index: _parse_partition(part) for part in topic.partitions}
         next_cursor = response.next_cursor

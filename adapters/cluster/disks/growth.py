@@ -29,16 +29,18 @@ class DiskGrowth:
     _samples: dict[int, dict[str, FreeSpaceSamples]] = field(default_factory=dict)
     """The samples by broker and path, about a dozen for each at most."""
 
-    def forecast(self, broker: int, told: Sequence[LogDirUsage], at: float) -> tuple[LogDirUsage, ...]:
+    def forecast(self, broker: int, reported: Sequence[LogDirUsage], at: float) -> tuple[LogDirUsage, ...]:
         """Record a broker's free space, and return its directories with `full_in_s` estimated.
 
         A reported estimate is kept until there is enough history.
         """
         before = self._samples.get(broker, {})
         by_path = self._samples[broker] = {
-            directory.path: before.get(directory.path, deque()) for directory in told
+            directory.path: before.get(directory.path, deque()) for directory in reported
         }
-        return tuple(self._forecast_directory(directory, by_path[directory.path], at) for directory in told)
+        return tuple(
+            self._forecast_directory(directory, by_path[directory.path], at) for directory in reported
+        )
 
     def _forecast_directory(
         self, directory: LogDirUsage, samples: FreeSpaceSamples, now: float

@@ -27,15 +27,17 @@ class ReassignmentProgressTracker:
     """The last observed replica sizes of each topic, and the time when they were first seen."""
     _reported_at: float = 0.0
 
-    def stuck(self, topics: TopicMap, sizes: ReplicaBytes, told_at: Mapping[int, float]) -> dict[str, float]:
+    def stuck(
+        self, topics: TopicMap, sizes: ReplicaBytes, reported_at: Mapping[int, float]
+    ) -> dict[str, float]:
         """Record the replica sizes, and return the topics whose reassignment has stalled, with the time of
         their last progress.
         """
-        now = max(told_at.values(), default=0.0)
+        now = max(reported_at.values(), default=0.0)
         if now - self._reported_at > STALLED_AFTER_S:
             self._seen = {}  # No broker has reported, so the whole cluster may have been down.
         self._reported_at = now
-        recent = (broker for broker, timestamp in told_at.items() if now - timestamp <= MAX_REPORT_AGE_S)
+        recent = (broker for broker, timestamp in reported_at.items() if now - timestamp <= MAX_REPORT_AGE_S)
         # Brokers that are only queried for their volumes report no replicas.
         reported = {broker: sizes[broker] for broker in recent if sizes[broker]}
         seen: dict[str, tuple[tuple[int, ...], float]] = {}

@@ -185,7 +185,7 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             summarize_deficits(affected), topic=only_unavailable_topic(snapshot.topics, affected)
         )
         severity = Severity.AMBER
-        action = SuggestedAction.START if broker.state is BrokerState.MISSING else SuggestedAction.LOOK
+        action = SuggestedAction.START if broker.state is BrokerState.MISSING else SuggestedAction.INVESTIGATE
         if effect.offline or effect.refuse_writes:
             severity = Severity.RED
         elif is_drained(snapshot, broker.id):
@@ -209,7 +209,7 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             reason=reason,
             may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
             start_first=first,
-            _first_may_be_running=any(
+            first_may_be_running=any(
                 _sign_of_life(snapshot, each) for each in down if each.id in (first or ())
             ),
         )
@@ -345,7 +345,7 @@ def check_shared_addresses(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                 ProblemKind.DUPLICATE_ADDRESS,
                 ProblemSubject(place=fault.where),
                 Severity.RED if fault.is_urgent else Severity.NOTE,
-                next=SuggestedAction.FIX_ADDRESS if fault.is_urgent else SuggestedAction.LOOK,
+                next=SuggestedAction.FIX_ADDRESS if fault.is_urgent else SuggestedAction.INVESTIGATE,
                 reason=fault.reason,
                 may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
             )

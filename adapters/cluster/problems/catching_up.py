@@ -294,7 +294,7 @@ def _broker_problem(
         severity=Severity.RED if effect.refuse_writes else Severity.AMBER,
         since=since,
         effect=replace(effect, count=out_of_sync, topic=only_unavailable_topic(snapshot.topics, deficits)),
-        next=SuggestedAction.LOOK,
+        next=SuggestedAction.INVESTIGATE,
         reason=f"{out_of_sync:,} of {counted(replicas, 'replica')} out of sync",
         may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
     )

@@ -134,7 +134,7 @@ def unresponsive_controllers(probes: Sequence[ControllerProbe]) -> list[Controll
 def confirmed_down_controllers(probes: Sequence[ControllerProbe]) -> list[ControllerProbe]:
     """Return the unresponsive controllers, unless a firewall in front of all controllers would look the same."""
     is_route_open = len(probes) == 1 or any(probe.answers for probe in probes)
-    return [probe for probe in unresponsive_controllers(probes) if is_route_open or probe._is_confirmed_down]
+    return [probe for probe in unresponsive_controllers(probes) if is_route_open or probe.is_confirmed_down]
 
 
 def _controllers_to_recover(snapshot: ClusterSnapshot) -> list[ControllerProbe]:
@@ -170,7 +170,7 @@ def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
         if down and (shortfall > 0 or not are_voters_confirmed)
         else SuggestedAction.WAIT
         if _has_elected_leader(probes)
-        else SuggestedAction.LOOK,
+        else SuggestedAction.INVESTIGATE,
         reason=snapshot.controller_reason,
         may_follow_from=()
         if responding
@@ -188,7 +188,7 @@ def _has_elected_leader(probes: Sequence[ControllerProbe]) -> bool:
 
 def _may_be_hung(snapshot: ClusterSnapshot, probe: ControllerProbe) -> bool:
     """Return whether the controller or the broker of its combined node is hung, or that broker is still active."""
-    if probe._is_hung or probe.id in hung_brokers(snapshot.faults):
+    if probe.is_hung or probe.id in hung_brokers(snapshot.faults):
         return True
     broker = None if probe.id is None else snapshot.broker(probe.id)
     return broker is not None and broker.state is BrokerState.UP

@@ -252,7 +252,7 @@ def is_zookeeper_suspected(snapshot: ClusterSnapshot) -> bool:
 
 def _is_route_open(snapshot: ClusterSnapshot, probe: ControllerProbe) -> bool:
     """Return whether another controller rules out that a firewall in front of all of them failed this query."""
-    return probe._is_confirmed_down or any(other.answers for other in snapshot.controllers)
+    return probe.is_confirmed_down or any(other.answers for other in snapshot.controllers)
 
 
 def _replication_health(snapshot: ClusterSnapshot, replica: QuorumReplica) -> NodeHealth:

@@ -58,7 +58,7 @@ def check_single_replica_topics(
         yield _note(
             ProblemKind.ONE_COPY,
             ProblemSubject(topic=name),
-            next=SuggestedAction.REASSIGN if has_room else SuggestedAction.LOOK,
+            next=SuggestedAction.REASSIGN if has_room else SuggestedAction.INVESTIGATE,
             reason=_NO_SPARE.format(min_isr, alternative) if min_isr else None,
             replication_factor=factor,
             min_isr=min_isr,

@@ -115,7 +115,7 @@ def _affected_topics(
     chunks = [
         chunk
         for chunk in snapshot.topics.chunks
-        if chunk.health.troubled and any(map(is_unexplained, count_chunk_deficits(chunk)))
+        if chunk.health.unhealthy and any(map(is_unexplained, count_chunk_deficits(chunk)))
     ]
     for partition_class in CLASSES_WORST_FIRST[:-1]:
         for chunk in chunks:

@@ -60,7 +60,7 @@ def count_deficits(topics: TopicMap) -> DeficitCounts:
     if counts is None:
         counts = Counter[ReplicaDeficit]()
         for chunk in topics.chunks:
-            if chunk.health.troubled:
+            if chunk.health.unhealthy:
                 counts.update(count_chunk_deficits(chunk))
         _by_topic_map[topics] = counts  # cached last, so that no other thread sees a partial count
     return counts
@@ -94,7 +94,7 @@ def count_chunk_deficits(chunk: TopicChunk) -> DeficitCounts:
     counts = _by_chunk.get(chunk)
     if counts is None:
         counts = _by_chunk[chunk] = _count_topic_deficits(
-            topic for topic in chunk.topics if topic.health.troubled
+            topic for topic in chunk.topics if topic.health.unhealthy
         )
     return counts
 
@@ -123,9 +123,9 @@ def only_topic_with(topics: TopicMap, wanted: Collection[ReplicaDeficit]) -> str
     """
     found: str | None = None
     for chunk in topics.chunks:
-        if chunk.health.troubled and not count_chunk_deficits(chunk).keys().isdisjoint(wanted):
+        if chunk.health.unhealthy and not count_chunk_deficits(chunk).keys().isdisjoint(wanted):
             for topic in chunk.topics:
-                if topic.health.troubled and any(
+                if topic.health.unhealthy and any(
                     deficit in wanted for _, deficit in partition_deficits(topic)
                 ):
                     if found is not None:

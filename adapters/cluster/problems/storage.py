@@ -36,7 +36,7 @@ def check_log_directories(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                     about,
                     Severity.RED,
                     effect=_failed_directory_effect(snapshot, broker),
-                    next=SuggestedAction.LOOK,
+                    next=SuggestedAction.INVESTIGATE,
                     # Kafka reports a full disk like any other storage error.
                     reason=f"{directory.path}: {directory.error}; check its free space and the broker's log",
                     may_follow_from=causes,

@@ -37,7 +37,7 @@ class Presence(NamedTuple):
             return cls()
         is_assumed = detail.seen is None and listed is not None and listed.state is None
         return cls(
-            seen_at=None if is_assumed and detail.manned_at == detail.read_at else detail.manned_at,
+            seen_at=None if is_assumed and detail.last_member_at == detail.read_at else detail.last_member_at,
             topics=detail.assigned_topics,
             steady_since=detail.steady_since,
             member_hash=_hash_members(detail.seen),

@@ -143,7 +143,7 @@ class GroupRecord:
         for chunk in step_chunks(chain(parts, map(as_stalled, unstarted))):
             for part in chunk:
                 key = part.topic, part.index
-                if not part.standing or (progress := waiting.get(key) or self.progress.get(key)) is None:
+                if not part.stall or (progress := waiting.get(key) or self.progress.get(key)) is None:
                     continue
                 since = progress.stalled_since(part.behind_s)
                 if self.interruptions.returns_after(since):
@@ -151,10 +151,10 @@ class GroupRecord:
                 if progress.stuck_since is None and _is_unexplained(
                     part, detail, progress, moves.get(part.topic, ())
                 ):
-                    progress.stuck_since = progress.sampled_at - part.standing.for_s
+                    progress.stuck_since = progress.sampled_at - part.stall.for_s
                 if progress.stuck_since is not None:
                     stuck.add(key)
-                if progress.is_inherited:  # Unlike `part.standing`, this ignores who has returned since.
+                if progress.is_inherited:  # Unlike `part.stall`, this ignores who has returned since.
                     whole = Stall(progress.sampled_at - since, progress.pause_s)
                     overdue_s = max(overdue_s, overdue_stall_s(part, whole))
             yield
@@ -214,7 +214,7 @@ class GroupRecord:
 
     def _ground_after(self, part: GroupPartition) -> Ground | None:
         """Return a partition's new ground. It outlasts the last commit, so that a crash does not end the problem."""
-        if self.presence.has_members or (part.standing is not None and part.standing.for_s >= RECENT_S):
+        if self.presence.has_members or (part.stall is not None and part.stall.for_s >= RECENT_S):
             return None
         before = self.ground.get((part.topic, part.index))
         if part.committed is None or part.end is None or part.behind_s is None:

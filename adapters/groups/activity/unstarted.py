@@ -117,7 +117,7 @@ def _find_owners(parts: Sequence[GroupPartition]) -> Steps[tuple[dict[TopicParti
                 owners[part.topic, part.index] = part.member.id
             elif part.member:
                 committed.add(part.topic)
-                if part.standing is None and (part.behind_s or 0.0) >= FAR_BEHIND_S:
+                if part.stall is None and (part.behind_s or 0.0) >= FAR_BEHIND_S:
                     busy.add(part.member.id)
         yield
     # Members may keep their positions outside Kafka, or read a topic of settings from its start each time.

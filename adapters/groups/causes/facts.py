@@ -257,7 +257,7 @@ class GroupFacts:
     """The membership history, oldest first, including the current members."""
     parts: tuple[PartitionFacts, ...] = ()
     """The partitions, sorted by topic and index."""
-    troubles: tuple[BrokerIssue, ...] = ()
+    broker_issues: tuple[BrokerIssue, ...] = ()
     is_awaited: bool = False
     """Whether a broker just failed to respond and may only be busy, or the coordinator has just changed."""
     unknown: Mapping[str, str] = field(default_factory=dict)

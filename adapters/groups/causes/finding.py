@@ -21,7 +21,7 @@ class LagCause(StrEnum):
     HOT_PARTITION = "hot-partition"
     TOO_SLOW = "too-slow"
     NO_MEMBERS = "no-members"
-    BROKER_TROUBLE = "broker-trouble"
+    BROKER_PROBLEM = "broker-trouble"
     REBALANCING = "rebalancing"
     RECORDS_LOST = "records-lost"
     BEYOND_END = "beyond-end"

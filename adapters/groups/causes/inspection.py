@@ -102,7 +102,7 @@ class GroupInspection:
                 self.group,
                 state.now,
                 watched_s=state.now - self._began_at,
-                troubles=tuple(state.issues),
+                broker_issues=tuple(state.issues),
                 is_awaited=state.is_awaited,
             )
         keys = await run_steps(self._store_report(state, report))
@@ -127,7 +127,7 @@ class GroupInspection:
             members=() if description is None else description.members,
             rosters=tuple(self._members.rosters),
             parts=tuple(parts),
-            troubles=tuple(state.issues),
+            broker_issues=tuple(state.issues),
             is_awaited=state.is_awaited,
             unknown={**self._unknown, **unknown},
             is_partial=report.is_partial,
@@ -389,7 +389,7 @@ class GroupInspection:
             seen_from=history.seen_from,
             ends=tuple(history.ends),
             watched_s=state.now - max(self._began_at, history.watched_from),
-            reported_lag=None if committed is None else committed.told_lag,
+            reported_lag=None if committed is None else committed.reported_lag,
             jump=history.jumps.over(start or 0, state.now),
         )
 

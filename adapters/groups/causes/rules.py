@@ -50,7 +50,7 @@ RETENTION_WARNING_SHARE: Final = 0.8
 """The fraction of the retention time or size at which unread records are about to be lost."""
 _MIN_LOSS_LAG_S: Final = 10.0
 """A group with less time lag than this loses nothing, however short the retention."""
-_NOT_ABOUT_COMMITS: Final = (LagCause.BROKER_TROUBLE, LagCause.MISSING_SOURCE_TOPIC, LagCause.BEYOND_END)
+_NOT_ABOUT_COMMITS: Final = (LagCause.BROKER_PROBLEM, LagCause.MISSING_SOURCE_TOPIC, LagCause.BEYOND_END)
 
 
 def diagnose_lag(facts: GroupFacts) -> tuple[Finding, ...]:
@@ -80,10 +80,10 @@ def _find_missing_sources(facts: GroupFacts) -> Iterator[Finding]:
 
 def find_broker_issues(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each broker failure that affects the group."""
-    for issue in facts.troubles:
+    for issue in facts.broker_issues:
         topic, partition = issue.part or (None, None)
         evidence = BrokerEvidence(issue.broker, issue.reason)
-        yield Finding(LagCause.BROKER_TROUBLE, evidence, topic, partition, since=issue.since)
+        yield Finding(LagCause.BROKER_PROBLEM, evidence, topic, partition, since=issue.since)
 
 
 def find_lost_records(facts: GroupFacts) -> Iterator[Finding]:

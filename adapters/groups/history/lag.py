@@ -113,7 +113,7 @@ async def compute_history(
     first = max(since_ms, min(commits[0].at_ms for commits in past.commits.values()))
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), grace_ms)
     points = await lags.points_at(_sample_times(first, past))
-    lags.lookup_limit = lags.ends.asked + MAX_SEARCH_LOOKUPS
+    lags.lookup_limit = lags.ends.lookups + MAX_SEARCH_LOOKUPS
     periods = await _find_lag_periods(lags, points)
     newest, doubts = await _check_newest(lags, past, points[-1])
     if uncommitted := await lags.ends.may_have_records(_without_commit(past, topics)):
@@ -185,7 +185,7 @@ async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupLog) -> fl
     first = max((past.whole_from, *(past.commits[key][0].at_ms for key in lagging)))
     after = past.read_at
     step = _FIRST_STEP_MS
-    while lagging and after > first and lags.ends.asked < lags.lookup_limit:
+    while lagging and after > first and lags.ends.lookups < lags.lookup_limit:
         before = max(first, after - step)
         if not await lags.is_behind(before, lagging):
             return (
@@ -371,7 +371,7 @@ async def _find_transition(
     """Bisect between the times `before` and `after` to find when the partitions fell behind or caught up."""
     wanted = await lags.is_behind(after, lagging)
     for _ in range(steps):
-        if lags.ends.asked + len(lagging) > lags.lookup_limit:
+        if lags.ends.lookups + len(lagging) > lags.lookup_limit:
             break
         middle = (before + after) // 2
         if await lags.is_behind(middle, lagging) == wanted:

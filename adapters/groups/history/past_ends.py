@@ -37,7 +37,7 @@ class PastEnds:
         self._indexes: dict[TopicPartition, TimeIndex] = {}
         self._found: dict[int, dict[TopicPartition, int]] = {}
         self._errors: dict[int, str] = {}
-        self.asked = 0
+        self.lookups = 0
         """The number of times looked up so far, summed over the partitions. Each may make a broker read from disk."""
 
     @property
@@ -95,7 +95,7 @@ class PastEnds:
 
     async def _look_up(self, keys: Sequence[TopicPartition], at_ms: int) -> set[TopicPartition]:
         """Add the first record at or after a time to each partition's index, and return the partitions that failed."""
-        self.asked += len(keys)
+        self.lookups += len(keys)
         results = await self._lookup.find(keys, at_ms)
         known: dict[TopicPartition, KnownResult] = self._collect_values(results)
         for key, result in known.items():

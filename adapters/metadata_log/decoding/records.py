@@ -157,7 +157,7 @@ class PartitionChangeRun(NamedTuple):
 
     topics: Sequence[bytes]
     partitions: Sequence[int]
-    told: Sequence[tuple[int, int]]
+    values: Sequence[tuple[int, int]]
     """For each change, the leader or `LEADER_UNCHANGED`, and the ISR's set number or `ISR_UNCHANGED`."""
 
 
@@ -199,10 +199,10 @@ class FeatureSet:
 
 @frozen
 class AclAdded:
-    """A record of a new ACL, with its ID and a readable description in `sentence`."""
+    """A record of a new ACL, with its ID and a readable description in `description`."""
 
     id: bytes
-    sentence: str
+    description: str
 
 
 @frozen

@@ -105,7 +105,7 @@ class IdleTopics:
         self._before_failure: dict[str, array[int]] = {}
         """The last complete sample of each topic whose later samples failed."""
 
-    def classify(self, look: OffsetSample, verdict: list[IdleCheckResult]) -> Steps[None]:
+    def classify(self, sample: OffsetSample, verdict: list[IdleCheckResult]) -> Steps[None]:
         """Classify each sampled topic as active, idle or unknown by comparing it with its previous sample.
 
         Yields to the event loop, and appends the result to `verdict`.
@@ -113,7 +113,7 @@ class IdleTopics:
         moved = list[ActivatedTopic]()
         still = list[tuple[str, float]]()
         unsure = list[str]()
-        for number, (name, current) in enumerate(look.items(), 1):
+        for number, (name, current) in enumerate(sample.items(), 1):
             previous = self._known.get(name)
             self._known[name] = current
             if NOT_REPORTED in current[1:]:
@@ -131,7 +131,7 @@ class IdleTopics:
             else:
                 moved.append(
                     ActivatedTopic(
-                        _tracker_from_samples(look.topics[name], previous, current), previous[0] / _MICRO
+                        _tracker_from_samples(sample.topics[name], previous, current), previous[0] / _MICRO
                     )
                 )
                 del self._known[name]

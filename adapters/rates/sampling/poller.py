@@ -57,7 +57,7 @@ class RatesPoller(Poller):
         *,
         on_view: Callable[[RatesSnapshot], None] = lambda view: None,
         on_stale_leaders: Callable[[], None] = lambda: None,
-        look_at_sizes: Callable[[], None] = lambda: None,
+        refresh_sizes: Callable[[], None] = lambda: None,
     ) -> None:
         super().__init__(state)
         self.snapshot = snapshot
@@ -73,7 +73,7 @@ class RatesPoller(Poller):
         self._with_history: list[str] = []
         self._on_view = on_view
         self._on_stale_leaders = on_stale_leaders
-        self._refresh_sizes = look_at_sizes
+        self._refresh_sizes = refresh_sizes
         self._meter = TrafficMeter()
         self._sleep = SleepDetector()
         self.turns: list[list[LeaderBatch]] = [[]]

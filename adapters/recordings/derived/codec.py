@@ -47,9 +47,9 @@ class _GroupsHeader:
 
 @frozen
 class _ConnectorsHeader:
-    """The recorded fields of the connectors snapshot. `are_told` says whether the connector list was available."""
+    """The recorded fields of the connectors snapshot. `is_reported` says whether the connector list was available."""
 
-    are_told: bool = False
+    is_reported: bool = False
     reason: str | None = None
     since: float = 0.0
 
@@ -74,15 +74,15 @@ class DerivedStateWriter:
             PROBLEMS: {"all": ListWriter(_KEY, to_plain)},
         }
 
-    def encode_delta(self, picture: ClusterState, blobs: Blobs, now: float) -> dict[str, Any]:
+    def encode_delta(self, state: ClusterState, blobs: Blobs, now: float) -> dict[str, Any]:
         """Encode the changes to groups, connectors and problems since the last call. The result is empty if
         there are none.
         """
         before = self._previous
-        self._previous = picture
-        groups = picture.groups
-        connectors = picture.connectors
-        problems = picture.problems
+        self._previous = state
+        groups = state.groups
+        connectors = state.connectors
+        problems = state.problems
         deltas = {}
         if groups is not before.groups or self._pacer.is_behind:
             stale = tuple(sorted(groups.stale_coordinators))
@@ -188,7 +188,7 @@ class DerivedState:
         """Return the connectors snapshot, or `CONNECT_NOT_CONFIGURED` if no connectors were recorded."""
         if self._pop_dirty(CONNECTORS):
             header = self._headers[CONNECTORS]
-            connectors = self._connectors.items() if header.are_told else None
+            connectors = self._connectors.items() if header.is_reported else None
             self._cached = replace(
                 self._cached, connectors=ConnectorsSnapshot(connectors, header.reason, header.since)
             )

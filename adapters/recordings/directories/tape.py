@@ -26,14 +26,14 @@ class DirectoryTape:
     Raises ConfigError if none of them can be played.
     """
 
-    def __init__(self, folder: Path) -> None:
-        self._directory = folder
+    def __init__(self, directory: Path) -> None:
+        self._directory = directory
         self._open_recordings: dict[Path, Recording] = {}
         self._corruption: dict[Path, str] = {}
         try:
-            files = list_recordings(folder)
+            files = list_recordings(directory)
         except OSError as error:
-            raise ConfigError(f"{folder}: {error.strerror or error}") from error
+            raise ConfigError(f"{directory}: {error.strerror or error}") from error
         started = [
             (at, file.path) for file in files if (at := _read_start_time(file.path, file.at)) is not None
         ]

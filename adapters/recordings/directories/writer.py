@@ -122,10 +122,10 @@ class RecordingDirectory:
             next_at = entry.at
         return ages[::-1]
 
-    def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
+    def begin_chapter(self, at: float, payload: bytes, *, follows_gap: bool) -> None:
         """Write a STATE frame, in a new file if one is due. On OSError, the directory is left unchanged."""
         if self._file is not None and not self.needs_chapter(at):
-            self._file.begin_chapter(at, payload, begins_anew=begins_anew)
+            self._file.begin_chapter(at, payload, follows_gap=follows_gap)
             return
         self._close_file()
         lock = self._ensure_locked()
@@ -137,7 +137,7 @@ class RecordingDirectory:
         except ConfigError as error:
             raise OSError(errno.EIO, str(error)) from error
         try:
-            file.begin_chapter(at, payload, begins_anew=begins_anew)
+            file.begin_chapter(at, payload, follows_gap=follows_gap)
         except OSError:
             file.close()
             raise

@@ -31,7 +31,7 @@ def recorded_facts(group: GroupDetail, snapshot: ClusterSnapshot, now: float, ke
         state=None if group.seen is None else group.seen.state,
         members=() if group.seen is None else group.seen.members,
         parts=parts,
-        troubles=tuple(leaderless_issues(snapshot, [part.key for part in parts])),
+        broker_issues=tuple(leaderless_issues(snapshot, [part.key for part in parts])),
     )
 
 
@@ -39,16 +39,16 @@ def _commits(part: GroupPartition, moved_at: float) -> tuple[OffsetMove, ...]:
     """Return the last commit, and before a stall the commits that the recorded pause and produce rate imply."""
     if part.committed is None:
         return ()
-    if part.standing is None or part.standing.paused_s is None or part.pace is None:
+    if part.stall is None or part.stall.paused_s is None or part.pace is None:
         return (OffsetMove(moved_at, part.committed),)
-    pause_s = part.standing.paused_s
+    pause_s = part.stall.paused_s
     step = max(1, round(part.pace.written * pause_s))
     earlier = reversed(range(MIN_COMMITS))
     return tuple(OffsetMove(moved_at - back * pause_s, part.committed - back * step) for back in earlier)
 
 
 def _partition_facts(part: GroupPartition, now: float, key_at: KeyAt) -> PartitionFacts:
-    moved_at = now if part.standing is None else now - part.standing.for_s
+    moved_at = now if part.stall is None else now - part.stall.for_s
     unread = None
     if part.committed is not None and part.lag:
         unread = UnreadRecord(part.committed, moved_at, key_at((part.topic, part.index), moved_at))

@@ -78,12 +78,12 @@ class Schema:
 class RegistryError(Exception):
     """A registry request failed.
 
-    The message is a short reason for the user, and `said` is the registry's own message, if any.
+    The message is a short reason for the user, and `server_message` is the registry's own message, if any.
     """
 
-    def __init__(self, reason: str, said: str = "", *, is_silent: bool = False) -> None:
+    def __init__(self, reason: str, server_message: str = "", *, is_silent: bool = False) -> None:
         super().__init__(reason)
-        self.said = said
+        self.server_message = server_message
         self.is_silent = is_silent
         """True if the registry did not respond at all, so other requests would fail too."""
 
@@ -95,9 +95,9 @@ class RegistryResponseLostError(RegistryError):
     """The HTTP status with which the registry or a gateway gave up on a change, if there was a response."""
 
     def __init__(
-        self, reason: str, said: str = "", *, is_silent: bool = False, status: int | None = None
+        self, reason: str, server_message: str = "", *, is_silent: bool = False, status: int | None = None
     ) -> None:
-        super().__init__(reason, said, is_silent=is_silent)
+        super().__init__(reason, server_message, is_silent=is_silent)
         self.status = status
 
 

@@ -24,7 +24,7 @@ class KeyCount:
     count: int
     """A lower bound, which is exact unless the key was evicted earlier."""
     upper_bound: int
-    by_stretch: dict[int, int]
+    by_range: dict[int, int]
     """`count`, divided among the stretches of the partition in which the records were found."""
 
 
@@ -46,18 +46,20 @@ class KeyCounter:
     def counts(self) -> Collection[KeyCount]:
         return self._counts.values()
 
-    def add(self, records: Iterable[Record], stretch: int = 0) -> None:
-        """Count the keys of these records. `stretch` identifies the part of their partition that they come from."""
+    def add(self, records: Iterable[Record], sample_range: int = 0) -> None:
+        """Count the keys of these records. `sample_range` identifies the part of their partition that they come from."""
         for record in records:
             if record.key is None:
                 continue
             if (known := self._counts.get((record.partition, record.key))) is not None:
                 known.count += 1
                 known.upper_bound += 1
-                known.by_stretch[stretch] = known.by_stretch.get(stretch, 0) + 1
+                known.by_range[sample_range] = known.by_range.get(sample_range, 0) + 1
                 continue
             kept = record._replace(value=None)
-            self._counts[record.partition, record.key] = KeyCount(kept, 1, self.max_error + 1, {stretch: 1})
+            self._counts[record.partition, record.key] = KeyCount(
+                kept, 1, self.max_error + 1, {sample_range: 1}
+            )
             self._kept_bytes += kept.kept_bytes()
             if self._kept_bytes > self._max_bytes:
                 self._evict()

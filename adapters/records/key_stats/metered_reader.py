@@ -10,7 +10,7 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.reader import PartitionReader, RecordSet
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.records.key_stats.stretches import Stretch
+from ktui.adapters.records.key_stats.sample_ranges import SampleRange
 
 MIN_FETCH_BYTES: Final = 1 << 15
 MAX_FETCH_BYTES: Final = 1 << 20
@@ -58,13 +58,13 @@ class MeteredReader(PartitionReader):
         self._cursors: dict[int, _Cursor] = {}
         self._latest_sizes: _Sizes | None = None
 
-    def begin(self, stretch: Stretch, allowance: int) -> None:
+    def begin(self, sample_range: SampleRange, allowance: int) -> None:
         """Start a partition's next stretch, which may fetch `allowance` bytes."""
-        cursor = _Cursor(stretch.offsets.stop, allowance, self._latest_sizes)
-        if (previous := self._cursors.get(stretch.partition)) is not None:
+        cursor = _Cursor(sample_range.offsets.stop, allowance, self._latest_sizes)
+        if (previous := self._cursors.get(sample_range.partition)) is not None:
             cursor.sizes = previous.sizes
             cursor.newer = previous.first or previous.newer
-        self._cursors[stretch.partition] = cursor
+        self._cursors[sample_range.partition] = cursor
 
     async def fetch(self, partition: int, offset: int, max_bytes: int) -> RecordSet:
         """Return the batches at an offset. Raises AdapterError, or OutOfBytesError at a byte limit."""

@@ -32,8 +32,8 @@ from ktui.adapters.records.key_stats.metered_reader import (
     OutOfBytesError,
 )
 from ktui.adapters.records.key_stats.model import KeyStats, SampleLimit, SampleLimits
+from ktui.adapters.records.key_stats.sample_ranges import SampleRange, plan_ranges
 from ktui.adapters.records.key_stats.skew import with_skew
-from ktui.adapters.records.key_stats.stretches import Stretch, plan_stretches
 from ktui.adapters.records.key_stats.tally import Tally
 from ktui.adapters.records.key_stats.write_window import WINDOWS_S, WriteWindow, find_write_window
 from ktui.adapters.records.reading.record_stream import RecordStream
@@ -78,8 +78,8 @@ async def sample_keys(
     known = topic.settings if isinstance(topic, Topic) else UNKNOWN_SETTINGS
     is_compacted = topic_settings(configs, known).is_compacted
     # Only the newest records of a compacted topic still show how often each key is written.
-    stretches = plan_stretches(window.readable, limits.records, newest_only=bool(is_compacted))
-    sample = _Sample(reader, window, stretches, limits, progress)
+    sample_ranges = plan_ranges(window.readable, limits.records, newest_only=bool(is_compacted))
+    sample = _Sample(reader, window, sample_ranges, limits, progress)
     await sample.read(LeaderMap([topic]), deadline)
     if not sample.tally.records and (errors := sample.errors or window.errors):
         raise next(iter(errors.values()))
@@ -108,7 +108,7 @@ class _Sample:
         self,
         reader: MeteredReader,
         window: WriteWindow,
-        ranges: Sequence[Stretch],
+        ranges: Sequence[SampleRange],
         limits: SampleLimits,
         progress: Progress,
     ) -> None:
@@ -119,15 +119,15 @@ class _Sample:
         self._ranges = ranges
         self._limits = limits
         self._progress = progress
-        self._planned = self._unstarted = sum(len(stretch.offsets) for stretch in ranges)
+        self._planned = self._unstarted = sum(len(sample_range.offsets) for sample_range in ranges)
         self._scanned = 0
         self._stopped_by: SampleLimit | None = None
 
     async def read(self, leaders: LeaderMap, deadline: float) -> None:
         """Read the stretches until all are done or the event loop's clock reaches the deadline."""
-        by_leader: defaultdict[int, list[Stretch]] = defaultdict(list)
-        for stretch in self._ranges:
-            by_leader[leaders.leader((self._reader.topic.name, stretch.partition))].append(stretch)
+        by_leader: defaultdict[int, list[SampleRange]] = defaultdict(list)
+        for sample_range in self._ranges:
+            by_leader[leaders.leader((self._reader.topic.name, sample_range.partition))].append(sample_range)
         try:
             async with asyncio.timeout_at(deadline):
                 await asyncio.gather(*map(self._read_from_leader, by_leader.values()))
@@ -136,28 +136,28 @@ class _Sample:
             if not self.tally.records and not self.errors:
                 raise NoResponseError(f"no records were read within {self._limits.seconds:g} s") from None
 
-    async def _read_from_leader(self, ranges: Sequence[Stretch]) -> None:
+    async def _read_from_leader(self, ranges: Sequence[SampleRange]) -> None:
         """Read one leader's stretches in order, and note the errors of the partitions that fail."""
         failed: set[int] = set()
-        for index, stretch in enumerate(ranges):
-            if stretch.partition in failed:
+        for index, sample_range in enumerate(ranges):
+            if sample_range.partition in failed:
                 continue
             try:
-                await self._read_range(stretch)
+                await self._read_range(sample_range)
             except OutOfBytesError:
                 self._stopped_by = SampleLimit.BYTES
             except OffsetOutOfRangeError as error:
                 # Retention has deleted the oldest stretch in the meantime.
-                if stretch.partition not in self.tally.partitions:
-                    self.errors[stretch.partition] = error
+                if sample_range.partition not in self.tally.partitions:
+                    self.errors[sample_range.partition] = error
             except _LEADER_ERRORS as error:
                 self.errors |= {later.partition: error for later in ranges[index:]}
                 return
             except AdapterError as error:
-                self.errors[stretch.partition] = error
-                failed.add(stretch.partition)
+                self.errors[sample_range.partition] = error
+                failed.add(sample_range.partition)
 
-    async def _read_range(self, span: Stretch) -> None:
+    async def _read_range(self, span: SampleRange) -> None:
         """Count the records of one stretch, within its share of the bytes that are left."""
         reader = self._reader
         partition, offsets = span
@@ -179,7 +179,7 @@ class _Sample:
     def describe(self) -> KeyStats:
         """Return statistics that say only how much was read, and which partitions were not."""
         window = self._window
-        planned = {stretch.partition for stretch in self._ranges}
+        planned = {sample_range.partition for sample_range in self._ranges}
         not_started = (
             "the log was truncated while it was being read"
             if self._stopped_by is None

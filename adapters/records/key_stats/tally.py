@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.records.key_stats.counter import DistinctCounter, KeyCount, KeyCounter
 from ktui.adapters.records.key_stats.model import MAX_TOP_KEYS, KeyShare, KeyStats, Percentiles
-from ktui.adapters.records.key_stats.stretches import Stretch
+from ktui.adapters.records.key_stats.sample_ranges import SampleRange
 from ktui.adapters.records.record import Record
 
 _SIGNIFICANT_DIGITS: Final = 3
@@ -35,7 +35,7 @@ class SizeHistogram:
 
 
 @dataclass(slots=True)
-class StretchTally:
+class RangeTally:
     """The counts of one stretch."""
 
     planned: int
@@ -69,28 +69,28 @@ class Tally:
 
     def __init__(self, readable: Mapping[int, range]) -> None:
         """Create the tally for a sample of these offsets of each partition."""
-        self.partitions: dict[int, dict[int, StretchTally]] = {}
+        self.partitions: dict[int, dict[int, RangeTally]] = {}
         """The counts of the stretches that were read, by partition and first offset."""
         self.records = 0
         self._readable = readable
         self._keys = KeyCounter()
         self._distinct = DistinctCounter()
 
-    def add(self, stretch: Stretch, records: Sequence[Record], offsets: int) -> None:
+    def add(self, sample_range: SampleRange, records: Sequence[Record], offsets: int) -> None:
         """Count the records that were found in this many offsets of a stretch."""
         if not offsets:
             return
         keys = [record.key for record in records if record.key is not None]
         value_sizes = [len(record.value) for record in records if record.value is not None]
-        stretches = self.partitions.setdefault(stretch.partition, {})
-        tally = stretches.setdefault(stretch.offsets.start, StretchTally(len(stretch.offsets)))
+        sample_ranges = self.partitions.setdefault(sample_range.partition, {})
+        tally = sample_ranges.setdefault(sample_range.offsets.start, RangeTally(len(sample_range.offsets)))
         tally.offsets += offsets
         tally.records += len(records)
         tally.null_keys += len(records) - len(keys)
         tally.tombstones += len(records) - len(value_sizes)
         tally.key_sizes.add(map(len, keys))
         tally.value_sizes.add(value_sizes)
-        self._keys.add(records, stretch.offsets.start)
+        self._keys.add(records, sample_range.offsets.start)
         self._distinct.add(keys)
         self.records += len(records)
 
@@ -101,11 +101,11 @@ class Tally:
 
     def _weights(self, partition: int) -> dict[int, float]:
         """Return the number of records that one sampled record represents, for each stretch of a partition."""
-        stretches = self.partitions.get(partition, {})
-        planned = sum(tally.planned for tally in stretches.values())
+        sample_ranges = self.partitions.get(partition, {})
+        planned = sum(tally.planned for tally in sample_ranges.values())
         return {
             start: len(self._readable[partition]) * tally.planned / (planned * tally.offsets)
-            for start, tally in stretches.items()
+            for start, tally in sample_ranges.items()
         }
 
     def estimate(self, stats: KeyStats) -> KeyStats:
@@ -115,8 +115,8 @@ class Tally:
         weights = {partition: self._weights(partition) for partition in self.partitions}
         tallies = [
             (weights[partition][start], tally)
-            for partition, stretches in self.partitions.items()
-            for start, tally in stretches.items()
+            for partition, sample_ranges in self.partitions.items()
+            for start, tally in sample_ranges.items()
         ]
         covered = sum(weight * tally.records for weight, tally in tallies)
         # The offsets that are not represented count too, or the sampled keys would look hotter than they are.
@@ -157,7 +157,7 @@ class Tally:
 
 def _weighted_count(key: KeyCount, weights: Mapping[int, float]) -> float:
     """Estimate the number of records with a key in one partition, given the weights of its stretches."""
-    return sum(count * weights[start] for start, count in key.by_stretch.items())
+    return sum(count * weights[start] for start, count in key.by_range.items())
 
 
 def _top_keys(counts: Iterable[KeyCount], share_of: Callable[[KeyCount], float]) -> tuple[KeyShare, ...]:

@@ -124,7 +124,7 @@ class QueryRunner:
     def _end_early(self, reason: StopReason, message: str) -> None:
         """Set why the query ended, even if its scan has already reached the end."""
         self.state.stopped = reason
-        self.state.sentence = message
+        self.state.message = message
 
     async def _scan(self) -> None:
         context = self.state

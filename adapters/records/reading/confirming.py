@@ -63,11 +63,11 @@ def record_confirmation(context: TailContext, confirmation: Confirmation, *, is_
             Verdict.DISPUTED, f"{name_senders(confirmation.stale)} fell behind the other brokers"
         )
     if before is not None and context.doubt != before:
-        context.withdraw_note(before.sentence)
+        context.withdraw_note(before.message)
     if confirmation.stale_note is not None:
         context.note_once(confirmation.stale_note)
     if context.doubt is not None and context.doubt != before:
-        context.note_once(context.doubt.sentence)
+        context.note_once(context.doubt.message)
     if confirmation.view.lacks(context.spec.topic):
         _leave_stale_leaders(context, confirmation)
 
@@ -79,4 +79,4 @@ def _leave_stale_leaders(context: TailContext, confirmation: Confirmation) -> No
         if cursor.leader in stale:
             cursor.leader = NO_LEADER
             cursor.preferred = None
-            cursor.trouble = "its leader has stale metadata"
+            cursor.blocked_reason = "its leader has stale metadata"

@@ -76,7 +76,7 @@ class TailContext:
         """True while only the search key's partition is fetched, because it has a backlog."""
         self.state = TailState.STARTING
         self.stopped: StopReason | None = None
-        self.sentence: str | None = None
+        self.message: str | None = None
         self.error: AdapterError | None = None
         """The error that failed the tail."""
         self.generation = 0
@@ -217,7 +217,7 @@ class TailContext:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""
         self.generation += 1
         self.order.refilter(None)
-        self.stopped = self.sentence = self.error = self.beginning = None
+        self.stopped = self.message = self.error = self.beginning = None
         self._notes = []
         self._clear_losses()
         for cursor in self.cursors.values():
@@ -278,16 +278,16 @@ class TailContext:
             cursor.is_read = self.filter.includes_partition(index) and only in (None, index)
             cursor.is_deferred = self.defers_others and cursor is not own
 
-    def note(self, sentence: str) -> None:
+    def note(self, message: str) -> None:
         """Add a note for the user, unless it repeats the previous note."""
-        if not self._notes or self._notes[-1] != sentence:
-            self._notes = [*self._notes[1 - _MAX_NOTES :], sentence]
+        if not self._notes or self._notes[-1] != message:
+            self._notes = [*self._notes[1 - _MAX_NOTES :], message]
             self.is_dirty = True
 
-    def note_once(self, sentence: str) -> None:
+    def note_once(self, message: str) -> None:
         """Add a note for the user, unless it is already in the list."""
-        if sentence not in self._notes:
-            self.note(sentence)
+        if message not in self._notes:
+            self.note(message)
 
     def note_for_filter(self, text: str) -> None:
         """Add a note about data that the filter cannot inspect. It lasts until the records are read again."""
@@ -348,11 +348,11 @@ class TailContext:
                 else "Stopped after 1 matching record.",
             )
 
-    def finish(self, reason: StopReason, sentence: str) -> None:
+    def finish(self, reason: StopReason, message: str) -> None:
         """Stop the tail with a reason and a message, unless it has already stopped."""
         if self.stopped is None:
             self.stopped = reason
-            self.sentence = sentence
+            self.message = message
             self.generation += 1
             self.is_dirty = True
             self.wake.set()
@@ -408,7 +408,7 @@ class TailContext:
             progress=self._progress(counts.records_per_s),
             notes=tuple(self._notes),
             stopped=self.stopped,
-            sentence=self.sentence,
+            message=self.message,
             filter_revision=self.filter_revision,
             doubt=self.doubt,
             samples=dict(self.sampler.samples),
@@ -422,7 +422,10 @@ class TailContext:
         now = asyncio.get_running_loop().time()
         places = [cursor.snapshot(now) for _, cursor in sorted(self.cursors.items())]
         if self.outage is not None:
-            places = [replace(place, trouble=self.outage) if place.trouble else place for place in places]
+            places = [
+                replace(place, blocked_reason=self.outage) if place.blocked_reason else place
+                for place in places
+            ]
         if self.is_confirming or (len(self.order) and not self.matched):
             # A stale end, or a first match that waits for its turn, would make the result look empty.
             places = [replace(place, is_scanned=False) for place in places]

@@ -37,4 +37,4 @@ class DenyingLeaders:
                     self._reasons[cursor.leader] = await check_address(pool, cursor.leader)
             cursor.denial_reason = self._reasons.get(cursor.leader)
             if cursor.denials and cursor.denial_reason is not None:
-                cursor.trouble = cursor.denial_reason
+                cursor.blocked_reason = cursor.denial_reason

@@ -176,7 +176,9 @@ class TailEngine:
 
     def _is_blocked(self, cursor: PartitionCursor) -> bool:
         """Return whether a selected partition has an error, no position or no leader."""
-        return cursor.is_read and (cursor.trouble is not None or cursor.position is None or cursor.leader < 0)
+        return cursor.is_read and (
+            cursor.blocked_reason is not None or cursor.position is None or cursor.leader < 0
+        )
 
     async def _refresh_metadata(self) -> None:
         """Fetch the partition leaders if a refresh is due, failing the tail on a fatal error."""
@@ -257,7 +259,7 @@ class TailEngine:
             error = unknown_topic_error(context.spec.topic)
             doubt = context.doubt
             context.fail(
-                error if doubt is None else RequestError(error.code, error.name, f"{error} {doubt.sentence}")
+                error if doubt is None else RequestError(error.code, error.name, f"{error} {doubt.message}")
             )
         elif await self._is_deleted():
             context.finish(StopReason.DELETED, f"Topic {context.spec.topic} was deleted.")
@@ -310,7 +312,7 @@ class TailEngine:
                 cursor.leader_epoch = partition.leader_epoch
             cursor.needs_leader = False
             if partition.leader < 0:
-                cursor.trouble = _NO_LEADER
+                cursor.blocked_reason = _NO_LEADER
                 cursor.mark_waiting(_loop_time())
         absent = sorted((context.filter.partitions or frozenset()) - context.cursors.keys())
         if not before and absent:

@@ -29,7 +29,7 @@ class PartitionCursor:
     - free: `holder` is None, and the reader for `node()` may claim the partition.
     - claimed: `holder` is set. `mark_waiting` starts the silence timer, and `mark_responded` and `mark_healthy`
       stop it. `pending_from` can be set only in this state. `release` frees the partition and rewinds to that offset.
-    - failing, in addition to any of the above: `mark_failed` sets `trouble` and `not_before`, and `mark_healthy`
+    - failing, in addition to any of the above: `mark_failed` sets `blocked_reason` and `not_before`, and `mark_healthy`
       clears them.
     - done: `position` has reached `stop`. A tail that follows has no `stop`.
     """
@@ -78,7 +78,7 @@ class PartitionCursor:
     """A larger fetch size for a batch that did not fit, or 0 for the default."""
     busy_until: float = 0.0
     """The loop time until which more records are expected, because some have just arrived."""
-    trouble: str | None = None
+    blocked_reason: str | None = None
     silent_since: float | None = None
     """The loop time since which the partition has been waiting for a response, or None if it is not waiting."""
     patience_s: float = SILENCE_TIMEOUT_S
@@ -147,7 +147,7 @@ class PartitionCursor:
     def unread_reason(self) -> str | None:
         """Return what keeps the partition from being read to its real end, if anything."""
         is_short = self.is_done and self.end_withheld_at is not None
-        return self.trouble or (_END_UNCONFIRMED if is_short else None)
+        return self.blocked_reason or (_END_UNCONFIRMED if is_short else None)
 
     @property
     def is_read_through(self) -> bool:
@@ -159,7 +159,9 @@ class PartitionCursor:
     @property
     def has_readable_backlog(self) -> bool:
         """Return whether the partition has unfetched records or no position yet, and nothing blocks it."""
-        is_blocked = self.trouble is not None or self.leader < 0 or self.is_overdue or self.is_truncated
+        is_blocked = (
+            self.blocked_reason is not None or self.leader < 0 or self.is_overdue or self.is_truncated
+        )
         return self._has_more and not is_blocked
 
     @property
@@ -220,7 +222,7 @@ class PartitionCursor:
 
     def mark_responded(self) -> None:
         """Stop the silence timer after a broker response, unless the partition is failing."""
-        if self.trouble is None:
+        if self.blocked_reason is None:
             self.silent_since = None
 
     def mark_failed(self, now: float, why: str, *, pause_s: float, code: int | None = None) -> None:
@@ -228,7 +230,7 @@ class PartitionCursor:
         self.mark_waiting(now)
         is_denial = code in (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
         self.denials, self.denial_reason = (self.denials + 1, self.denial_reason) if is_denial else (0, None)
-        self.trouble = self.denial_reason or why
+        self.blocked_reason = self.denial_reason or why
         self.failures += 1
         self.not_before = now + min(2.0, pause_s * 2 ** min(self.failures - 1, 5))
 
@@ -240,7 +242,7 @@ class PartitionCursor:
 
     def mark_healthy(self) -> None:
         """Clear the error, the backoff and the silence timer after a successful response."""
-        self.trouble = self.silent_since = None
+        self.blocked_reason = self.silent_since = None
         self.is_overdue = self.is_start_late = False
         self.failures = self.denials = 0
         self.denial_reason = None
@@ -257,7 +259,7 @@ class PartitionCursor:
             end=end,
             is_read=self.is_read,
             broker=node if node >= 0 else None,
-            trouble=self.unread_reason,
+            blocked_reason=self.unread_reason,
             is_scanned=self.is_read_through,
             held_back=self.held_back,
             lost=self.lost,

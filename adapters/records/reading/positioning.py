@@ -230,7 +230,7 @@ async def _look_up_earlier_ends(
         for cursor in cursors
         if isinstance(ends.get(cursor.partition), int) and not cursor.is_added
         if beginning.is_late(
-            listed_at[cursor.partition], has_failed=bool(cursor.trouble) or cursor.is_start_late
+            listed_at[cursor.partition], has_failed=bool(cursor.blocked_reason) or cursor.is_start_late
         )
     }
     if not leaders:

@@ -388,7 +388,7 @@ class BrokerReader:
     def _update_log_state(self, cursor: PartitionCursor, part: FetchedPartition, end: int) -> None:
         """Update a cursor's offsets and read replica from a successful response."""
         context = self._context
-        if cursor.trouble is not None:
+        if cursor.blocked_reason is not None:
             context.is_dirty = True
         cursor.mark_healthy()
         if part.high_watermark >= 0 and (cursor.end, cursor.high_watermark) != (end, part.high_watermark):

@@ -125,14 +125,14 @@ class ScanJob:
         return search
 
 
-def scan(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
+def scan(job: ScanJob, scan_filter: ScanFilter) -> Iterator[ScanStep]:
     """Filter the batches of a job in offset order, yielding steps of at most a few thousand records."""
     job.is_paused = False
     corrupt = set() if job.is_verified else {batch for batch in job.batches if not is_intact(job.data, batch)}
-    if job.batches and not corrupt and job.can_skip(wish.filter):
-        yield from _skip_job(job, wish)
+    if job.batches and not corrupt and job.can_skip(scan_filter.filter):
+        yield from _skip_job(job, scan_filter)
         return
-    parsed = _ParsedRecords(job, wish)
+    parsed = _ParsedRecords(job, scan_filter)
     for index, batch in enumerate(job.batches):
         if not parsed.raws and not job.has_room():
             job.batches = job.batches[index:]
@@ -146,7 +146,7 @@ def scan(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
                 continue
             if job.stop is not None and batch.base_offset >= job.stop and batch.records != LEGACY:
                 break
-            yield from _scan_batch(job, batch, wish, parsed)
+            yield from _scan_batch(job, batch, scan_filter, parsed)
         except AdapterError as error:
             yield from parsed.flush()
             yield _error_step(job, error)

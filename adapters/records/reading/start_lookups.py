@@ -111,7 +111,7 @@ class StartLookups:
         return [
             task
             for task, lookup in self._running.items()
-            if not task.done() and not all(one.is_overdue or one.trouble for one in lookup.cursors)
+            if not task.done() and not all(one.is_overdue or one.blocked_reason for one in lookup.cursors)
         ]
 
     def _deadline(self) -> float:
@@ -124,11 +124,11 @@ class StartLookups:
         is_late = is_overdue and now >= self._silent_at(lookup, LATE_AFTER_FAILURE_S)
         is_unavailable = now >= self._silent_at(lookup, SILENCE_TIMEOUT_S)
         for cursor in lookup.cursors:
-            if cursor.trouble is None:
+            if cursor.blocked_reason is None:
                 cursor.is_overdue |= is_overdue
                 cursor.is_start_late |= is_late  # A late handshake does not make its offsets timely.
                 if is_unavailable:
-                    cursor.trouble = f"broker {lookup.leader} is not responding"
+                    cursor.blocked_reason = f"broker {lookup.leader} is not responding"
                     self._context.is_dirty = True
             cursor.needs_leader |= is_unavailable
 

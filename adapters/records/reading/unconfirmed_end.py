@@ -69,7 +69,7 @@ async def confirm_ends(run: TailContext, lookup: TopicLookup) -> None:
         cursor: _leader_state(cursor)
         for cursor in run.cursors.values()
         if cursor.end_withheld_at is not None and cursor.end_withheld_at != _leader_state(cursor)
-        if cursor.is_read and cursor.trouble is None and cursor.leader >= 0
+        if cursor.is_read and cursor.blocked_reason is None and cursor.leader >= 0
     }
     if not changed or not run.spec.follows:
         return

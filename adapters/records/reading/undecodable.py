@@ -24,8 +24,8 @@ NO_TIME: Final = (
 class CachingJsonReader:
     """A callable that parses a value as JSON once for all conditions, and reports values it cannot parse."""
 
-    def __init__(self, tell: Callable[[str], object]) -> None:
-        self._report = tell
+    def __init__(self, report: Callable[[str], object]) -> None:
+        self._report = report
         self._last: tuple[bytes | None, Headers, object] = (None, (), ABSENT)
 
     def __call__(self, value: bytes | None, headers: Headers = ()) -> object:

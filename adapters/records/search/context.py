@@ -150,5 +150,5 @@ def _merge_notes(snapshots: Sequence[TailSnapshot]) -> list[str]:
             topics_by_note.setdefault(note, []).append(snapshot.spec.topic)
     for snapshot in snapshots:
         if snapshot.stopped in _FAILURE_REASONS:
-            topics_by_note.setdefault(str(snapshot.sentence), []).append(snapshot.spec.topic)
+            topics_by_note.setdefault(str(snapshot.message), []).append(snapshot.spec.topic)
     return [f"{names[0]}{and_more(len(names) - 1)}: {note}" for note, names in topics_by_note.items()]

@@ -46,7 +46,7 @@ class LineReport:
         return len(self.unknown) < self.next_line - self.first_open
 
     def saved(self, directory: Path) -> LineReport:
-        """Save the lines to a file, if a sentence cannot list them. Without a file, `sentences` gives other advice."""
+        """Save the lines to a file, if a sentence cannot list them. Without a file, `messages` gives other advice."""
         if not self._is_scattered:
             return self
         states = dict.fromkeys(self.unwritten, "unwritten") | dict.fromkeys(self.unknown, "unknown")
@@ -58,7 +58,7 @@ class LineReport:
             return self
         return replace(self, file=path)
 
-    def sentences(self) -> Iterator[str]:
+    def messages(self) -> Iterator[str]:
         """Yield the state of the lines and the way to continue, or nothing if no line can be stored."""
         first = self.first_open
         last = self.next_line - 1

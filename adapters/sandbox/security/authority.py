@@ -65,9 +65,9 @@ class CertificateSpec:
 class CertificateAuthority:
     """A certificate authority that is stored in its own directory, which only its owner can read."""
 
-    def __init__(self, folder: Path) -> None:
-        self._directory = folder
-        self.certificate = folder / "authority.pem"
+    def __init__(self, directory: Path) -> None:
+        self._directory = directory
+        self.certificate = directory / "authority.pem"
 
     def create(self) -> None:
         """Create the CA's key and self-signed certificate. Raises SandboxError if openssl is missing or fails."""

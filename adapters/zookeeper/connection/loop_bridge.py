@@ -40,9 +40,9 @@ class LoopAsyncResult:
 class ChangedPaths:
     """A queue that passes changed paths to the event loop in order, waking the loop once per batch."""
 
-    def __init__(self, loop: asyncio.AbstractEventLoop, tell: Callable[[str], None]) -> None:
+    def __init__(self, loop: asyncio.AbstractEventLoop, on_path: Callable[[str], None]) -> None:
         self._loop = loop
-        self._on_path = tell
+        self._on_path = on_path
         self._paths: deque[str] = deque()
         self._is_scheduled = False
 

@@ -32,7 +32,7 @@ class KnownTopic:
     table: bytes = b""
     moving: tuple[int, ...] = ()
     is_deleting: bool = False
-    is_told: bool = False
+    is_reported: bool = False
     """Whether the topic has been reported at least once."""
     group: NodeGroup | None = None
     newest: int = -1

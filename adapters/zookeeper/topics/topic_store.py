@@ -245,9 +245,9 @@ class TopicStore:
             outcome.missing[record.name] = set(range(record.partitions)).difference(rows)
         if self._apply_states(record, rows, states):
             outcome.unsettled.add(record.name)
-        if record.is_told and (record.id, record.table, record.moving, record.adding) == before:
+        if record.is_reported and (record.id, record.table, record.moving, record.adding) == before:
             return False
-        record.is_told = True
+        record.is_reported = True
         return True
 
     def _apply_topic_node(self, record: KnownTopic, node: ZNode) -> bool:

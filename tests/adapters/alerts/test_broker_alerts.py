@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from ktui.adapters.alerts.causes import is_confirmed_recovered, problem_sightings
+from ktui.adapters.alerts.causes import is_confirmed_recovered, problem_observations
 from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.cluster.model import CUT_OFF_FAULT, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
@@ -29,7 +29,7 @@ def alerts(seconds: int, snapshot_at: Callable[[int], ClusterSnapshot]) -> list[
         snapshot = snapshot_at(second)
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second))
         is_recovered = partial(is_confirmed_recovered, state=state, watched_s=3_600)
-        changed = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
+        changed = tracker.update(problem_observations(state, lambda _: {}), is_recovered, NOW + second)
         changes += [
             (second, f"{'resolved' if each.ends_at else each.severity} {each.key}") for each in changed
         ]
@@ -96,11 +96,11 @@ def test_flapping_broker_raises_a_critical_alert_if_writes_are_rejected_during_i
 def test_clock_jump_does_not_shorten_the_pending_period_of_a_critical_alert() -> None:
     state = ClusterState(REJECTING, problems=ProblemDetector().check(REJECTING, now=NOW))
     tracker = AlertTracker("prod")
-    sightings = list(problem_sightings(state, lambda _: {}))
+    observations = list(problem_observations(state, lambda _: {}))
     for second in range(20):
-        tracker.update(sightings, lambda *_: False, NOW + second)
+        tracker.update(observations, lambda *_: False, NOW + second)
 
     tracker.shift_clock(40)
 
-    assert tracker.update(sightings, lambda *_: False, NOW + 60) == []
-    assert len(tracker.update(sightings, lambda *_: False, NOW + 70)) == 1
+    assert tracker.update(observations, lambda *_: False, NOW + 60) == []
+    assert len(tracker.update(observations, lambda *_: False, NOW + 70)) == 1

@@ -9,8 +9,8 @@ import pytest
 from ktui.adapters.alerts.causes import (
     PENDING_PERIODS_S,
     is_confirmed_recovered,
-    partly_blind_sightings,
-    problem_sightings,
+    partly_blind_observations,
+    problem_observations,
     unsupported_gaps,
 )
 from ktui.adapters.alerts.lasting_lag import is_still_lagging
@@ -65,7 +65,7 @@ def test_every_problem_kind_that_is_not_informational_has_an_alert_pending_perio
 
 
 def test_missing_broker_raises_one_alert_without_separate_alerts_for_its_partitions() -> None:
-    (seen,) = problem_sightings(
+    (seen,) = problem_observations(
         cluster_state(without_broker_2(small())), lambda problem: {"summary": problem.key}
     )
     assert (seen.key, seen.severity, seen.hold_s, seen.subject) == ("broker-missing:2", "red", 60, "2")
@@ -74,7 +74,7 @@ def test_missing_broker_raises_one_alert_without_separate_alerts_for_its_partiti
 
 def test_fenced_broker_is_tracked_under_the_same_alert_as_a_missing_broker() -> None:
     fenced = replace(small(), brokers=(broker(1), broker(2, BrokerState.FENCED), broker(3)))
-    (seen,) = problem_sightings(cluster_state(fenced), lambda _: {})
+    (seen,) = problem_observations(cluster_state(fenced), lambda _: {})
     assert (seen.key, seen.cause) == ("broker-fenced:2", "broker-missing:2")
 
 
@@ -129,7 +129,9 @@ def test_failed_connector_and_its_failed_tasks_share_one_alert() -> None:
     both = ProblemsSnapshot(
         tuple(Problem(kind, ProblemSubject(connector="sink"), Severity.RED) for kind in kinds)
     )
-    assert {one.key: one.cause for one in problem_sightings(ClusterState(problems=both), lambda _: {})} == {
+    assert {
+        one.key: one.cause for one in problem_observations(ClusterState(problems=both), lambda _: {})
+    } == {
         "task-failed:sink": "connector-failed:sink",
         "connector-failed:sink": "connector-failed:sink",
     }
@@ -190,14 +192,14 @@ def test_stuck_group_alert_stays_active_while_a_coordinator_is_unresponsive() ->
 def test_unresponsive_connect_worker_raises_its_own_alert_and_keeps_task_alerts_unresolved() -> None:
     blind = cluster_state(small(), connectors=SILENT_WORKER)
     assert not is_confirmed_recovered(ProblemKind.TASK_FAILED, None, blind, LONG_S)
-    (seen,) = partly_blind_sightings(blind)
+    (seen,) = partly_blind_observations(blind)
     assert (seen.key, seen.is_explained) == ("watcher-blind:connectors", False)
     assert seen.annotations["description"] == "No worker answers"
 
 
 def test_topics_hidden_by_acls_raise_an_alert() -> None:
     hidden = ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 400 more topics", NOW)
-    (seen,) = partly_blind_sightings(cluster_state(replace(small(), faults=(hidden,))))
+    (seen,) = partly_blind_observations(cluster_state(replace(small(), faults=(hidden,))))
     assert (seen.key, seen.annotations["description"]) == ("watcher-blind:topics", hidden.reason)
 
 
@@ -206,7 +208,7 @@ def test_alert_is_raised_if_min_isr_is_unreadable_for_an_under_replicated_topic(
         "orders", [partition(0, (1, 2, 3), (1,))], settings=replace(SETTINGS, min_isr=None)
     )
     denied = ReadFailure(MIN_ISR, "topics", "needs DescribeConfigs", NOW)
-    (seen,) = partly_blind_sightings(cluster_state(kraft([short], faults=(denied,))))
+    (seen,) = partly_blind_observations(cluster_state(kraft([short], faults=(denied,))))
     assert (seen.key, seen.is_explained) == ("watcher-blind:topics", False)
     assert seen.annotations["description"] == "min.insync.replicas is unknown: needs DescribeConfigs"
 
@@ -219,7 +221,7 @@ def test_no_alert_is_raised_if_a_kafka_compatible_server_does_not_report_min_isr
     absent = ReadFailure(MIN_ISR, "topics", reason, NOW)
     healthy = cluster_state(replace(small(), brokers=tuple(old), faults=(absent,)))
     assert unsupported_gaps(healthy) == {MIN_ISR}
-    assert not list(partly_blind_sightings(healthy))
+    assert not list(partly_blind_observations(healthy))
 
 
 def test_broker_outage_suppresses_the_alert_about_unreadable_groups() -> None:
@@ -227,7 +229,7 @@ def test_broker_outage_suppresses_the_alert_about_unreadable_groups() -> None:
         without_broker_2(small()), faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe", NOW),)
     )
     blind = cluster_state(snapshot, view(stale_coordinators=frozenset({2})), SILENT_WORKER)
-    assert {one.key: one.is_explained for one in partly_blind_sightings(blind)} == {
+    assert {one.key: one.is_explained for one in partly_blind_observations(blind)} == {
         "watcher-blind:topics": False,
         "watcher-blind:groups": True,
         "watcher-blind:connectors": False,
@@ -242,7 +244,7 @@ def test_broker_outage_counts_as_planned_if_it_began_with_a_controlled_shutdown(
         scripted.apply(scripted.brokers(up(1, 10), up(2, 11, state), up(3, 12)))
         scripted.wait(1)
     gone = replace(cluster_state(scripted.reducer.snapshot), timeline=scripted.reducer.timeline.view)
-    (seen,) = problem_sightings(gone, lambda _: {})
+    (seen,) = problem_observations(gone, lambda _: {})
     assert (seen.cause, seen.is_planned) == ("broker-missing:2", before is BrokerState.SHUTTING_DOWN)
 
 
@@ -268,5 +270,5 @@ def test_topic_alert_resolves_if_the_topic_is_deleted_but_not_if_acls_hide_the_t
 def test_group_alert_outlasts_one_dip_or_commit(
     kind: ProblemKind, behind_s: float, stalled_s: float, group: str, is_firing: bool
 ) -> None:
-    dipped = part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s, standing=Stall(stalled_s, None, True))
+    dipped = part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s, stall=Stall(stalled_s, None, True))
     assert is_still_lagging(kind, detail(group, dipped), ProblemLimits((("batch", 3600.0),))) is is_firing

@@ -19,7 +19,7 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.alerts import receivers, sender
-from ktui.adapters.alerts.model import Alert, Sighting
+from ktui.adapters.alerts.model import Alert, Observation
 from ktui.adapters.alerts.receivers import (
     AlertDeliveryError,
     AlertRejectedError,
@@ -62,7 +62,7 @@ class Scenario:
     def set_problems(self, *keys: str) -> None:
         """Report exactly these problems for longer than the pending period."""
         for _ in range(3):
-            seen = [Sighting(key, key, "no-controller", Severity.RED, 30, {}) for key in keys]
+            seen = [Observation(key, key, "no-controller", Severity.RED, 30, {}) for key in keys]
             self.book.update(seen, lambda *_: True, self._now)
             self._now += 60
 
@@ -352,7 +352,7 @@ class RateLimitedReceiver(Receiver):
 
 def fire(scenario, **severities):
     for _ in range(3):
-        seen = [Sighting(key, key, "no-controller", each, 30, {}) for key, each in severities.items()]
+        seen = [Observation(key, key, "no-controller", each, 30, {}) for key, each in severities.items()]
         scenario.book.update(seen, lambda *_: True, scenario._now)
         scenario._now += 60
 

@@ -8,12 +8,12 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.alerts.model import Sighting
+from ktui.adapters.alerts.model import Observation
 from ktui.adapters.alerts.tracker import MAX_UNDELIVERED_AGE_S, AlertTracker
 from ktui.adapters.problems.model import Severity
 
 BEGIN = 1_000_000
-GONE = Sighting(
+GONE = Observation(
     "broker-missing:3", "broker-missing:3", "broker-missing", Severity.AMBER, 60, {"summary": "gone"}
 )
 RED = replace(GONE, severity=Severity.RED)
@@ -23,7 +23,7 @@ UNKNOWN = "unknown"
 RESTART = "restart"
 
 
-def alert_changes(*course: tuple[Sighting | str, int]) -> list[tuple[int, str]]:
+def alert_changes(*course: tuple[Observation | str, int]) -> list[tuple[int, str]]:
     """Run through (state, seconds) pairs and return the time and description of each alert."""
     tracker = AlertTracker("prod")
     now = BEGIN
@@ -35,7 +35,7 @@ def alert_changes(*course: tuple[Sighting | str, int]) -> list[tuple[int, str]]:
             now = now + seconds
             continue
         for _ in range(seconds):
-            seen = [state] if isinstance(state, Sighting) else []
+            seen = [state] if isinstance(state, Observation) else []
             alerts = tracker.update(seen, (lambda *_: False) if state == UNKNOWN else (lambda *_: True), now)
             news += [(now - BEGIN, f"{one.severity}{' over' if one.ends_at else ''}") for one in alerts]
             if tracker.is_changed:
@@ -135,7 +135,7 @@ def test_alert_resolves_if_the_problem_ended_while_ktui_watch_was_stopped() -> N
 def test_alerts_fire_and_resolve_on_time_even_if_ktui_watch_is_restarted(seed: int) -> None:
     chance = random.Random(seed)
     course = [(state, chance.choice((25, 45, 130))) for state in (GONE, HEALTHY) * 4]
-    broken: list[tuple[Sighting | str, int]] = []
+    broken: list[tuple[Observation | str, int]] = []
     for state, seconds in course:
         first = chance.randrange(5, seconds - 10)
         broken += [(state, first), (RESTART, 2), (UNKNOWN, 2), (state, seconds - first - 4)]

@@ -53,7 +53,7 @@ def test_outcome_reports_the_backup_in_its_private_directory(tmp_path, monkeypat
                 DeleteTopic("orders", backup_directory=directory if has_backup else None)
             )
             return await executor.apply(
-                plan, typed="orders", report=lambda each: reports.append(each.sentence)
+                plan, typed="orders", report=lambda each: reports.append(each.message)
             )
 
     outcome = run_virtual(delete(), monkeypatch)

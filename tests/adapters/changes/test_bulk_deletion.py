@@ -28,7 +28,7 @@ def test_combined_outcome_keeps_every_note_and_names_each_failure_once() -> None
         "c": AdapterError("no route"),
     }
     evidence = combine_deletions(results, "topics", pending=OutcomeState.QUEUED)
-    assert evidence.sentences == (
+    assert evidence.messages == (
         "Deleted 1 of 3 topics.",
         "Saved a.",
         "b is kept.",

@@ -109,7 +109,7 @@ async def test_create_topic_waits_until_every_partition_has_a_leader(
     stages: list[ChangeStage] = []
     outcome = await operator.apply(plan, report=lambda progress: stages.append(progress.stage))
     assert outcome.is_done
-    assert outcome.sentence == "Created orders: 2 partitions, replication factor 3."
+    assert outcome.message == "Created orders: 2 partitions, replication factor 3."
     assert stages == [ChangeStage.CHECKING, ChangeStage.SENT, ChangeStage.WAITING]
     assert phases(paths) == [("intent", None), ("result", "done")]
 
@@ -124,7 +124,7 @@ async def test_create_topic_is_incomplete_while_a_partition_has_no_leader(
     admin.on_change = lambda: admin.put("orders", ((1,), (3,)), leaderless=(1,))
     outcome = await operator.apply(plan)
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert "partition 1 has no leader (broker 3 is down or not on this listener)" in outcome.sentence
+    assert "partition 1 has no leader (broker 3 is down or not on this listener)" in outcome.message
 
 
 async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmin, operator_of: Make) -> None:
@@ -132,7 +132,7 @@ async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmi
     admin.describe_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
     plan = await operator.plan(CreateTopic("orders", 2, 1))
     outcome = await operator.apply(plan)
-    assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Created orders.")
+    assert (outcome.state, outcome.message) == (OutcomeState.DONE, "Created orders.")
     assert "requires Describe" in outcome.notes[0]
     admin.error = ConnectionLostError("it broke")
     with pytest.raises(
@@ -148,12 +148,12 @@ async def test_outcome_mentions_if_a_topic_change_has_not_yet_reached_all_broker
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
     admin.other_views = [None]
-    assert "not all brokers" in (await operator.apply(plan)).sentence
+    assert "not all brokers" in (await operator.apply(plan)).message
     plan = await operator.plan(DeleteTopic("orders"))
     admin.other_views = [admin.topics["orders"]]
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.state is OutcomeState.QUEUED
-    assert "some brokers still report it" in outcome.sentence
+    assert "some brokers still report it" in outcome.message
 
 
 async def test_invalid_or_existing_topic_name_is_refused_during_planning(
@@ -411,7 +411,7 @@ async def test_topic_deletion_is_reported_as_queued_if_a_broker_is_down_in_zooke
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.state is OutcomeState.QUEUED
     assert not outcome.is_done
-    assert ("broker 2 is down" if mark else "needs ZooKeeper access") in outcome.sentence
+    assert ("broker 2 is down" if mark else "needs ZooKeeper access") in outcome.message
     assert phases(paths)[-1] == ("result", "queued")
 
 

@@ -37,8 +37,8 @@ async def test_create_topic_is_done_if_the_topic_exists_after_a_lost_connection(
     assert outcome.is_done
     assert "connection was lost" in outcome.notes[0]
     assert stages[-1].stage is ChangeStage.LOST
-    assert "Checking whether" in stages[-1].sentence
-    assert outcome.notes[0] not in stages[-1].sentence
+    assert "Checking whether" in stages[-1].message
+    assert outcome.notes[0] not in stages[-1].message
 
 
 async def test_topic_creation_outcome_is_unknown_if_the_topic_is_absent_after_a_lost_connection(

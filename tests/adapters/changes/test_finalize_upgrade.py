@@ -70,7 +70,7 @@ async def test_finalize_upgrade_is_refused_while_a_migration_from_zookeeper_is_i
     cluster.is_migrating = True
     cluster.finalized = {"metadata.version": 21}
     plan = await executor.plan(FinalizeUpgrade("3.9"))
-    assert "migration from ZooKeeper is not finalized" in plan.refusals[0].sentence
+    assert "migration from ZooKeeper is not finalized" in plan.refusals[0].message
     assert "cannot be undone" in plan.undo
 
 
@@ -79,7 +79,7 @@ async def test_finalizing_an_upgrade_is_refused_if_a_node_runs_a_release_too_new
 ) -> None:
     cluster.other_apis[ApiKey.FETCH] = VersionRange(0, 99)
     plan = await executor.plan(FinalizeUpgrade("4.4"))
-    assert "newer than this version of ktui" in plan.refusals[0].sentence
+    assert "newer than this version of ktui" in plan.refusals[0].message
 
 
 async def test_upgrade_finalization_planned_during_a_broker_outage_is_refused_even_after_the_outage(
@@ -118,7 +118,7 @@ def test_only_enabling_eligible_leaders_limits_the_undo(feature) -> None:
 
 def test_refusal_names_only_the_nodes_with_an_older_release() -> None:
     nodes = [Mock(release=parse_release(text), release_text=text) for text in ("4.0", "4.1", "4.2")]
-    sentences = finalize_upgrade._earlier_step_sentences(
+    sentences = finalize_upgrade._earlier_step_messages(
         Mock(nodes=nodes), Step.UPGRADE_NODES, FinalizeUpgrade("4.1")
     )
     assert next(sentences) == f"{nodes[0].name} runs Kafka 4.0."

@@ -116,7 +116,7 @@ def test_read_only_mode_cannot_be_turned_off_at_runtime() -> None:
 def test_only_an_equal_cluster_id_is_accepted(actual: str | None) -> None:
     expected = b"cluster-b".decode()
     refusals = ChangeGuard(expect_cluster_id=expected).refusals(guarded_change(cluster_id=actual))
-    assert [f"is {actual or 'unknown'}," in each.sentence for each in refusals] == [True] * (
+    assert [f"is {actual or 'unknown'}," in each.message for each in refusals] == [True] * (
         actual != expected
     )
     with nullcontext() if actual == expected else pytest.raises(GuardError):

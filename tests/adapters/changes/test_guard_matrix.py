@@ -41,7 +41,7 @@ TOUCHING_TOPICS = pytest.mark.parametrize(
 )
 WITH_PERMISSIONS = pytest.mark.parametrize(
     "operation",
-    [o for o in OPERATIONS_BY_NAME.values() if o.documented_changes[0].rights],
+    [o for o in OPERATIONS_BY_NAME.values() if o.documented_changes[0].permissions],
     ids=lambda operation: operation.name,
 )
 WITHOUT_PERMISSIONS = (SubjectKind.CONNECTOR, SubjectKind.SCHEMA)

@@ -80,7 +80,7 @@ def test_unconfirmed_harm_changes_nothing_and_is_not_audited_as_confirmed(stage,
 
 def test_confirmed_harm_is_applied_and_audited_and_a_fresh_plan_is_not_measured_twice(stage):
     assert stage.run(CREATE, "new").is_done
-    assert stage.audited()[0]["harms"] == [{"kind": "lose-records", "message": LOSS.sentence}]
+    assert stage.audited()[0]["harms"] == [{"kind": "lose-records", "message": LOSS.message}]
     assert stage.measurements == 0
 
 
@@ -109,7 +109,7 @@ def test_harm_that_appears_after_planning_outdates_the_plan(stage, delay):
 
 
 def test_changed_count_does_not_outdate_the_confirmation(stage):
-    more = replace(LOSS, sentence="11 records will be deleted.")
+    more = replace(LOSS, message="11 records will be deleted.")
     assert stage.run(CREATE, "new", then=[more], is_reviewed=True).is_done
     assert stage.measurements == 1
 

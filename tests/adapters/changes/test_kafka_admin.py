@@ -255,7 +255,7 @@ async def test_cluster_permissions_are_unknown_if_the_broker_reports_no_authoriz
     """
 
     async def described(link: Any, *, include_operations: bool) -> ClusterDescription:
-        return ClusterDescription("cluster-a", (), tells_fenced=True, operations=reported)
+        return ClusterDescription("cluster-a", (), reports_fenced=True, operations=reported)
 
     monkeypatch.setattr(kafka_admin, "describe_cluster", described)
     assert await BrokerAdmin(context.pool).authorized_operations(SubjectKind.CLUSTER, "") == (

@@ -162,7 +162,7 @@ async def test_record_that_may_miss_the_value_that_it_replaces_is_a_harm(users, 
     with pytest.raises(GuardError, match="--confirm users"):
         await executor.apply(await executor.plan(change))
     (harm,) = change.tally.harms
-    assert "with --partition, or with --keep-partition" in harm.sentence
+    assert "with --partition, or with --keep-partition" in harm.message
     assert {value for log in users.logs for value in log.values()} == {b"old"}
 
 

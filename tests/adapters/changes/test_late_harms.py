@@ -55,7 +55,7 @@ async def test_expired_first_record_is_refused_before_any_write(cluster, paths, 
 async def test_later_expired_record_stops_at_its_line(cluster, write) -> None:
     outcome = await write(1, 6, 8, 2)
     assert cluster.topics["orders"][0].values() == [b"1", b"6"]
-    assert "Lines 1 to 2 are stored. No later line is stored." in outcome.sentence
+    assert "Lines 1 to 2 are stored. No later line is stored." in outcome.message
     assert not outcome.is_done
 
 

@@ -105,7 +105,7 @@ async def test_change_succeeds_after_a_lost_connection_if_the_cluster_applied_th
     stage.admin.link.breaks = {REQUESTS[name]}
     messages: list[str] = []
     outcome = await stage.operator.apply(
-        plan, typed=plan.confirmation.expected, report=lambda progress: messages.append(progress.sentence)
+        plan, typed=plan.confirmation.expected, report=lambda progress: messages.append(progress.message)
     )
     assert outcome.is_done, outcome
     assert any("connection was lost" in note for note in outcome.notes)
@@ -263,7 +263,7 @@ async def test_broker_password_config_is_masked_in_the_plan_the_outcome_and_the_
     shown = " ".join((plan.request, plan.undo, plan.command, str(plan.kafka_command), *plan.facts))
     assert "***" in shown
     outcome = await stage.operator.apply(plan, typed="yes")
-    assert "hunter2" not in shown + outcome.sentence + stage.paths.audit.read_text()
+    assert "hunter2" not in shown + outcome.message + stage.paths.audit.read_text()
 
 
 @pytest.mark.parametrize(
@@ -343,7 +343,7 @@ async def test_delete_records_shows_the_cutoff_with_its_time_zone(stage: Stage) 
     assert plan.warnings[0] == "Records written before 1969-12-31 19:00:00.004 UTC-05:00 will be deleted."
     assert " --before 1970-01-01T00:00:00.004Z " in plan.command
     outcome = await stage.operator.apply(plan, typed="orders")
-    assert outcome.sentence.endswith("from 2 partitions of orders, up to 1969-12-31 19:00:00.004 UTC-05:00.")
+    assert outcome.message.endswith("from 2 partitions of orders, up to 1969-12-31 19:00:00.004 UTC-05:00.")
 
 
 @pytest.mark.parametrize(

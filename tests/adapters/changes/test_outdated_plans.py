@@ -370,7 +370,7 @@ async def test_bulk_refusal_names_the_topic_that_is_internal(tmp_path: Path) -> 
     stage.admin.topics["others"] = replace(stage.admin.topics["others"], is_internal=True)
     configs = build_config_change([*map(ConfigOwner.topic, names)], {"retention.ms": "5"})
     for change in (DeleteTopics(tuple(map(DeleteTopic, names))), configs):
-        assert [one.sentence.split()[0] for one in (await stage.plan(change)).refusals] == ["others"]
+        assert [one.message.split()[0] for one in (await stage.plan(change)).refusals] == ["others"]
 
 
 @pytest.mark.parametrize("change", [DeleteTopic("orders"), DeleteRecords("orders", 5)])

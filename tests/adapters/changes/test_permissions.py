@@ -36,4 +36,4 @@ async def test_many_topics_share_one_request_and_one_refusal(
         True
     ] * requests
     assert (len(found), found[0].code) == (refusals, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-    assert found[0].sentence.endswith(ending)
+    assert found[0].message.endswith(ending)

@@ -70,7 +70,7 @@ async def test_throttled_creation_shows_the_wait_and_is_resent(admin, operator_o
     requests = throttle(admin, "create", {"new": [13]})
     shown = []
     assert (await apply(operator_of(), CreateTopic("new", 24), shown.append)).is_done
-    assert (requests, ["13s" in one.sentence for one in shown]) == (["new", "new"], [True])
+    assert (requests, ["13s" in one.message for one in shown]) == (["new", "new"], [True])
     assert phases(paths) == [("intent", None), ("result", "done")]
 
 

@@ -148,4 +148,4 @@ def test_restore_documents_the_permission_of_creating_a_topic() -> None:
     create, restore = (
         OPERATIONS_BY_NAME[name].documented_changes[0] for name in ("create-topic", "restore-topic")
     )
-    assert create.rights[0] in restore.rights
+    assert create.permissions[0] in restore.permissions

@@ -264,4 +264,4 @@ async def test_plan_names_the_partitions_whose_isr_is_below_the_new_min_isr(
         await executor.apply(await executor.plan(AlterConfig(ORDERS, {MIN_ISR: "1"})), typed="yes")
     degrade(admin, 2, (2,))
     plan = await executor.plan(AlterConfig(owner, {MIN_ISR: value}))
-    assert any("orders-0 will reject" in harm.sentence for harm in plan.harms) is warns
+    assert any("orders-0 will reject" in harm.message for harm in plan.harms) is warns

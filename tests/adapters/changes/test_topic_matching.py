@@ -103,7 +103,7 @@ async def test_interruption_names_the_deleted_topics_and_the_command_that_finish
     applying = asyncio.create_task(executor.apply(plan, typed="delete 12 topics", report=reports.append))
     with pytest.raises(asyncio.CancelledError):
         await applying
-    assert reports[-1].sentence.startswith(
+    assert reports[-1].message.startswith(
         f"Interrupted. Deleted: tmp.00, tmp.01. Outcome unknown: tmp.02. Not deleted: {', '.join(NAMES[3:])}. "
         "To finish, run: ktui topic delete --match 'tmp.*'"
     )
@@ -112,7 +112,7 @@ async def test_interruption_names_the_deleted_topics_and_the_command_that_finish
 def test_long_runs_of_topics_are_shortened_without_hiding_a_gap() -> None:
     progress = BulkProgress(names := [f"t{number:03}" for number in range(100)], "changed", ())
     progress.sent = progress.done = set(names[:60]) - {"t057"}
-    assert list(progress.sentences())[:2] == [
+    assert list(progress.messages())[:2] == [
         "Changed: the plan's 57 topics from t000 to t056, t058, t059.",
         "Not changed: t057, the plan's 40 topics from t060 to t099.",
     ]
@@ -153,6 +153,6 @@ async def test_deletion_stops_after_a_batch_in_which_every_topic_fails(
     cluster.groups["late"] = {(name, 0): 0 for name in NAMES[1:4]}
     outcome = await executor.apply(plan, typed="delete 12 topics")
     assert [name for name in cluster.topics if name.startswith("tmp.")] == NAMES[1:]
-    assert outcome.sentence == "Deleted 1 of 12 topics."
+    assert outcome.message == "Deleted 1 of 12 topics."
     assert "The remaining 8 were not attempted" in outcome.notes[-2]
     assert outcome.notes[-1].startswith("To finish")

@@ -25,7 +25,7 @@ class UnevenCluster(ReassigningCluster):
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        self.state_folder = default_state_directory()
+        self.state_directory = default_state_directory()
         for name in ("orders", "payments"):
             self.put(name, ((1, 2), (2, 3), (3, 1)))
 

@@ -235,7 +235,7 @@ async def streamed(start: Callable[..., Any], wanted: Wanted) -> str | None:
     spec = TailSpec(TOPIC, Earliest(), parse_filter("value*=FAILED", 0), follows=False)
     async with start(wanted.cluster, spec) as (running, records):
         keys = [one.key async for some in records for one in some]
-    return FOUND if keys == [KEY] else " ".join((*running.view.notes, running.view.sentence))
+    return FOUND if keys == [KEY] else " ".join((*running.view.notes, running.view.message))
 
 
 @reader

@@ -10,7 +10,7 @@ from ktui.adapters.cluster.dual_write import without_lost_controller
 from ktui.adapters.cluster.events import (
     ClusterIdentified,
     ControllerChanged,
-    ControllersAsked,
+    ControllersProbed,
     SourceName,
     SourceState,
     Stamp,
@@ -52,7 +52,7 @@ def test_controller_is_lost_only_while_two_sources_agree(forwarding, write_age_s
     during = reducer.apply([
         ClusterIdentified(zookeeper, "id", Mode.MIGRATING, migration=migration),
         ControllerChanged(zookeeper, Controller(101, 4, "zookeeper")),
-        ControllersAsked(poll, tuple(ControllerProbe(101, "c:1", each) for each in responses)),
+        ControllersProbed(poll, tuple(ControllerProbe(101, "c:1", each) for each in responses)),
         SourceState(poll, REASSIGNMENTS, "cluster", forwarding and "failed", kind=forwarding),
     ])  # fmt: skip
     after = reducer.apply([SourceState(poll, REASSIGNMENTS, "cluster", None)])
@@ -95,10 +95,10 @@ def test_hung_broker_explains_a_failed_request_but_a_stopped_one_does_not(write_
     [
         pytest.param(ControllerProbe(102, None, None), False, id="unknown-address"),
         pytest.param(ControllerProbe(102, "c:2", None), False, id="not-tried"),
-        pytest.param(ControllerProbe(102, "c:2", None, _is_silent=True), True, id="refused"),
+        pytest.param(ControllerProbe(102, "c:2", None, is_silent=True), True, id="refused"),
     ],
 )
 def test_controllers_are_a_second_witness_only_if_each_has_failed_a_query(other, is_lost) -> None:
-    controllers = (ControllerProbe(101, "c:1", None, _is_silent=True), other)
+    controllers = (ControllerProbe(101, "c:1", None, is_silent=True), other)
 
     assert failing_to_forward(None, controllers=controllers).has_no_controller is is_lost

@@ -76,7 +76,7 @@ def test_topic_health_counts_and_lists_unhealthy_partitions_by_category() -> Non
         under_replicated=4,
         not_preferred_leader=1,
         moving=2,
-        troubled=4,
+        unhealthy=4,
     )
     assert [(index, str(which)) for index, which in unhealthy_partitions(packed, 2)] == [
         (2, "at-min-isr"), (3, "under-min-isr"), (4, "offline"), (5, "under-min-isr"),
@@ -138,7 +138,7 @@ def expected_health(rows, min_isr, is_strict=False) -> PartitionHealth:
             under_replicated=in_sync < replicas,
             unjudged=is_led and in_sync < replicas and min_isr is None,
             not_preferred_leader=is_led and row.replicas[:1] not in ((), (row.leader,)),
-            troubled=not is_led or in_sync < max(needed, replicas),
+            unhealthy=not is_led or in_sync < max(needed, replicas),
             without_replicas=not replicas,
         )
     return PartitionHealth(**counts)
@@ -158,8 +158,8 @@ def test_every_classifier_follows_the_definitions(settings) -> None:
         packed = build_table([row])
         expected = expected_health([row], *settings)
         assert compute_health(packed, settings[0], is_strict=bool(settings[1:])) == expected, row
-        assert list(unhealthy_partitions(packed, *settings)) == [(0, expected.worst)] * expected.troubled
-        assert expected.of_class(expected.worst) == expected.troubled
+        assert list(unhealthy_partitions(packed, *settings)) == [(0, expected.worst)] * expected.unhealthy
+        assert expected.of_class(expected.worst) == expected.unhealthy
         if row.is_loaded:
             assert classify_partition(row, settings[0], is_strict=bool(settings[1:])) is expected.worst
 

@@ -58,7 +58,7 @@ def test_topic_with_fewer_replicas_than_min_isr_is_unhealthy_if_any_broker_preda
     releases: tuple[str, ...],
 ) -> None:
     snapshot = cluster(*releases).snapshot
-    assert snapshot.topics.health == PartitionHealth(under_min_isr=1, troubled=1)
+    assert snapshot.topics.health == PartitionHealth(under_min_isr=1, unhealthy=1)
     problems = [(topic.name, row.index, which) for topic, row, which in unhealthy_partitions(snapshot)]
     assert problems == [("a", 0, PartitionClass.UNDER_MIN_ISR)]
     assert count_unhealthy_partitions(snapshot) == 1
@@ -67,7 +67,7 @@ def test_topic_with_fewer_replicas_than_min_isr_is_unhealthy_if_any_broker_preda
 
 def test_min_isr_is_capped_at_the_replication_factor_from_kafka_3_7() -> None:
     snapshot = cluster("3.7", "3.7", "3.7").snapshot
-    assert snapshot.topics.health.troubled == 0
+    assert snapshot.topics.health.unhealthy == 0
     assert not list(unhealthy_partitions(snapshot))
 
 
@@ -75,7 +75,7 @@ def test_topic_with_fewer_replicas_than_min_isr_becomes_healthy_once_no_broker_p
     reducer = cluster("3.9", "3.6", "3.9")
     assert reducer.snapshot.topics.health.under_min_isr == 1
     after = reducer.apply([VersionsInferred(stamp(200), {2: "3.9"})])
-    assert after.topics.health.troubled == 0
+    assert after.topics.health.unhealthy == 0
 
 
 def test_partitions_under_min_isr_are_recounted_when_topics_change_on_kafka_3_6() -> None:

@@ -119,7 +119,7 @@ async def test_dead_letter_count_still_reports_a_corrupt_batch_after_a_refresh(
 async def test_dead_letter_count_warns_when_it_reaches_its_limit_on_records_or_causes(
     fake_cluster: InMemoryDeadLetters, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(module, "MAX_COUNTED_LETTERS", 6)
+    monkeypatch.setattr(module, "MAX_COUNTED_DEAD_LETTERS", 6)
     monkeypatch.setattr(module, "MAX_CAUSES", 1)
     for number in (5, 6):
         fake_cluster.fail(number, "other")

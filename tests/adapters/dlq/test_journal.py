@@ -35,7 +35,7 @@ def test_pruning_the_dlq_journal_preserves_the_target_topics_of_the_remaining_en
     assert read_journal(path).by_target == {"a": {IDS[0], IDS[1], IDS[3]}, "b": {IDS[1], IDS[2]}}
     Journal(path).compact({0: 2})
     sent = read_journal(path)
-    assert (sent.letters, sent.by_target) == (set(IDS[2:4]), {"a": {IDS[3]}, "b": {IDS[2]}})
+    assert (sent.record_ids, sent.by_target) == (set(IDS[2:4]), {"a": {IDS[3]}, "b": {IDS[2]}})
     assert sent.last == JournalBatch((IDS[5],), None, ("c",))
 
 
@@ -44,7 +44,7 @@ def test_version_1_dlq_journal_can_be_read_and_rewritten_without_losing_entries(
     path.write_bytes(FORMAT_1.read_bytes())
     for _ in range(2):
         sent = read_journal(path)
-        assert (sent.letters, sent.by_target) == (set(IDS[:3]), {None: set(IDS[:3])})
+        assert (sent.record_ids, sent.by_target) == (set(IDS[:3]), {None: set(IDS[:3])})
         assert sent.last == JournalBatch(tuple(IDS[3:5]), ProducedRecordLocation("orders", 1, 1, 7))
         Journal(path).compact({})
 
@@ -63,5 +63,5 @@ async def test_outcome_of_a_redrive_batch_is_unknown_if_describing_the_target_to
     admin = FakeAdmin(describe_error=AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"))
     assert (
         await check_batch_outcome(admin, JournalBatch((IDS[0],), ProducedRecordLocation("orders", 0, 0, 7)))
-        is BatchOutcome.UNTOLD
+        is BatchOutcome.UNKNOWN
     )

@@ -142,7 +142,7 @@ def test_json_of_a_cause_has_only_the_documented_fields(origin) -> None:
     letter = record(topic="dlq", value=ORDER, headers=connect_headers(origin, 0, 1, "X", "no"))
     counter._count_dead_letter(parse_dead_letter(letter))
     ((cause, totals),) = counter._accumulators.items()
-    assert set(_cause_document(totals.summarize(cause, SimpleNamespace(letters=(), by_target={})))) == {
+    assert set(_cause_document(totals.summarize(cause, SimpleNamespace(record_ids=(), by_target={})))) == {
         "id", "outer_id", "topic", "exception", "message", "root_exception", "root_message", "count", "first",
         "last", "example", "sent_back", "sent_to", "came_back", "written_by",
     }  # fmt: skip

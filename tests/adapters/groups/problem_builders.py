@@ -38,7 +38,7 @@ def detail(name: str, *parts: GroupPartition, members: Sequence[Member] = (MEMBE
     seen = GroupDescription(name, "Stable" if members else "Empty", tuple(members), "range")
     at = NOW if members else None
     steady_since = NOW - 2_000 if members else None
-    return GroupDetail(name, seen, parts, None, NOW, steady_since=steady_since, manned_at=at)
+    return GroupDetail(name, seen, parts, None, NOW, steady_since=steady_since, last_member_at=at)
 
 
 def view(*details: GroupDetail, **changes: object) -> GroupsSnapshot:

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.alerts.causes import problem_sightings
+from ktui.adapters.alerts.causes import problem_observations
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.activity.ledger import ActivityLedger
 from ktui.adapters.groups.activity.progress import Interruptions, Progress
@@ -82,7 +82,7 @@ def test_wait_for_a_transaction_does_not_count_as_a_stall_once_it_ends() -> None
     for at, stable in ((0, 5), (900, 5), (905, 50)):
         series.add(Sample(at, 5, 50, 45))
         series.set_first_record(FirstRecord(5, 0, stable))
-        stalls.append(series.part(KEY, None, OffsetRangeCache(), is_held=True).standing)
+        stalls.append(series.part(KEY, None, OffsetRangeCache(), is_held=True).stall)
 
     assert [stall and stall.for_s for stall in stalls] == [None, 900, 1]
 
@@ -91,9 +91,9 @@ def test_stall_that_is_found_late_leaves_time_for_a_commit() -> None:
     stuck = detail("g", part())
     state = ClusterState(groups=view(stuck), problems=ProblemsSnapshot(tuple(found(stuck))))
 
-    (sighting,) = problem_sightings(state, lambda problem: {})
+    (observation,) = problem_observations(state, lambda problem: {})
 
-    assert sighting.held_from == NOW + 90 - sighting.hold_s
+    assert observation.held_from == NOW + 90 - observation.hold_s
 
 
 def test_old_event_times_do_not_override_the_observed_write_time(monkeypatch) -> None:
@@ -105,7 +105,7 @@ def test_old_event_times_do_not_override_the_observed_write_time(monkeypatch) ->
 
 
 def test_constant_time_lag_never_uses_up_an_allowance() -> None:
-    trailing = replace(detail("g", part(status=None, standing=None)), behind_since=NOW - 9_000)
+    trailing = replace(detail("g", part(status=None, stall=None)), behind_since=NOW - 9_000)
     counts = [
         len(ProblemLimits((("g", each),)).filter_problems(found(trailing), NOW)) for each in (600, 3_600)
     ]

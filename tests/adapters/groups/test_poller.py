@@ -248,7 +248,7 @@ async def test_the_consumers_of_a_topic_are_found_among_many_groups() -> None:
         await until(lambda: watch.view.readers is not None and watch.view.readers.is_complete)
         found = watch.view.readers
         assert found is not None
-        assert (found.names, found.asked, found.of) == (readers, 260, 260)
+        assert (found.names, found.checked, found.of) == (readers, 260, 260)
         assert one.keys().count(OFFSET_FETCH) == 3
         watch.set_interest(GroupInterest(has_list=True))
         await until(lambda: watch.view.readers is None)

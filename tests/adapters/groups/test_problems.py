@@ -36,13 +36,13 @@ def kinds(
 
 
 def test_stuck_group_problem_states_the_total_lag_and_when_the_stall_began() -> None:
-    (problem,) = found(detail("reports", part(0), part(1, LagStatus.OK, lag=3, standing=None, behind_s=1.0)))
+    (problem,) = found(detail("reports", part(0), part(1, LagStatus.OK, lag=3, stall=None, behind_s=1.0)))
     assert (problem.key, problem.severity, problem.since) == ("group-stuck:reports", Severity.RED, NOW - 600)
     assert problem.effect == ProblemImpact(records=103, growth=4.0)
 
 
 def test_stall_start_is_the_time_of_the_oldest_unread_record_if_no_commit_was_observed() -> None:
-    (problem,) = found(detail("reports", part(standing=Stall(600.0))))
+    (problem,) = found(detail("reports", part(stall=Stall(600.0))))
     assert problem.since == NOW - 700
 
 
@@ -51,8 +51,8 @@ def test_stuck_or_record_losing_group_is_critical_and_a_slow_or_blocked_group_is
     red = Severity.RED
     assert kinds(part(status=LagStatus.OPEN_TRANSACTION)) == [(ProblemKind.OPEN_TRANSACTION, amber)]
     assert kinds(part(lost=7)) == [(ProblemKind.GROUP_LOSING_RECORDS, red), (ProblemKind.GROUP_STUCK, red)]
-    assert kinds(part(status=LagStatus.WARNING, standing=None)) == [(ProblemKind.GROUP_BEHIND, amber)]
-    assert kinds(part(status=LagStatus.WARNING, standing=None, behind_s=200.0)) == []
+    assert kinds(part(status=LagStatus.WARNING, stall=None)) == [(ProblemKind.GROUP_BEHIND, amber)]
+    assert kinds(part(status=LagStatus.WARNING, stall=None, behind_s=200.0)) == []
     assert kinds(part(status=LagStatus.BEYOND_END, lag=None, behind_s=None)) == [
         (ProblemKind.GROUP_STUCK, red)
     ]
@@ -60,7 +60,7 @@ def test_stuck_or_record_losing_group_is_critical_and_a_slow_or_blocked_group_is
 
 def test_topic_that_a_group_no_longer_consumes_is_only_a_note() -> None:
     left = part(member=None, status=LagStatus.STOPPED)
-    healthy = part(1, LagStatus.OK, lag=0, standing=None, behind_s=0.0)
+    healthy = part(1, LagStatus.OK, lag=0, stall=None, behind_s=0.0)
     assert kinds(left, healthy) == kinds(left, members=()) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
     assert kinds(replace(left, behind_s=4_000.0), members=()) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
 
@@ -107,7 +107,7 @@ def is_known(*views: GroupsSnapshot) -> bool:
 
 
 def test_newly_listed_group_does_not_make_overall_group_health_unknown() -> None:
-    healthy = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
+    healthy = detail("well", part(status=LagStatus.OK, lag=0, stall=None, behind_s=0.0))
     before = view(healthy)
     new = replace(before, by_name={**before.by_name, "new": before.by_name["well"]})
     assert not is_known(new)
@@ -115,7 +115,7 @@ def test_newly_listed_group_does_not_make_overall_group_health_unknown() -> None
 
 
 def test_overall_group_health_is_unknown_if_any_group_is_unreadable_or_stale() -> None:
-    healthy = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
+    healthy = detail("well", part(status=LagStatus.OK, lag=0, stall=None, behind_s=0.0))
     hidden = replace(detail("hidden"), is_partial=True, reason="needs Describe on Topic")
     assert is_known(view(healthy))
     assert is_known(EMPTY_GROUPS)
@@ -131,13 +131,13 @@ def test_overall_group_health_is_unknown_if_any_group_is_unreadable_or_stale() -
 
 def test_group_health_is_unknown_while_a_lagging_partition_has_no_known_time_lag() -> None:
     """This is the case in the first seconds after the console starts."""
-    assert not is_known(view(detail("new", part(status=None, standing=None, behind_s=None))))
-    assert is_known(view(detail("new", part(status=None, standing=None, behind_s=2.0))))
-    assert not is_known(view(detail("dips", part(status=LagStatus.OK, standing=None, behind_s=None))))
+    assert not is_known(view(detail("new", part(status=None, stall=None, behind_s=None))))
+    assert is_known(view(detail("new", part(status=None, stall=None, behind_s=2.0))))
+    assert not is_known(view(detail("dips", part(status=LagStatus.OK, stall=None, behind_s=None))))
 
 
 def test_one_off_check_reports_unknown_health_if_the_time_lag_is_only_a_lower_bound() -> None:
-    group = detail("g", part(status=LagStatus.OK, standing=None, behind_s=40.0, is_behind_at_least=True))
+    group = detail("g", part(status=LagStatus.OK, stall=None, behind_s=40.0, is_behind_at_least=True))
     assert is_known(view(group))
     assert not is_known(view(group, watched_s=40.0))
 
@@ -172,7 +172,7 @@ def test_stall_is_unknown_for_a_while_if_the_traffic_limit_delays_the_commit_log
     stall_s: float, was_reported: bool, is_stuck: bool
 ) -> None:
     detector = GroupProblems()
-    stalled = part(standing=Stall(stall_s))
+    stalled = part(stall=Stall(stall_s))
     if was_reported:
         detector.detect(view(detail("reports", stalled)), cluster())
     waiting = replace(view(detail("reports", stalled)), pending_logs=frozenset({"reports"}))

@@ -39,7 +39,7 @@ DAY_S = 86_400.0
 def empty(left_s: float | None, behind_s: float = 2 * HOUR_S, lost: int = 0) -> GroupDetail:
     """Build a group whose last member was seen `left_s` ago; None: never."""
     unread = part(member=None, status=LagStatus.STOPPED, behind_s=behind_s, lost=lost)
-    return replace(detail("g", unread, members=()), manned_at=None if left_s is None else NOW - left_s)
+    return replace(detail("g", unread, members=()), last_member_at=None if left_s is None else NOW - left_s)
 
 
 def kinds(group: GroupDetail) -> list[tuple[ProblemKind, Severity]]:
@@ -240,7 +240,7 @@ def test_queued_commit_history_reads_are_dropped_for_deleted_groups() -> None:
 
 def test_last_active_time_is_unknown_for_an_empty_group_if_list_groups_omits_its_state() -> None:
     listed = replace(view(empty(None)).listed[0], state=None)
-    assumed = GroupDetail("g", read_at=NOW, manned_at=NOW)
+    assumed = GroupDetail("g", read_at=NOW, last_member_at=NOW)
     described = GroupReport(GroupDescription("g", "Empty", (), ""), {})
     assert Presence.of(assumed, listed).after(described.seen, listed, NOW + 5).last_member_at is None
 
@@ -249,7 +249,7 @@ def test_last_active_time_is_unknown_for_an_empty_group_if_list_groups_omits_its
     ("committed_s", "expected"), [(None, [Severity.RED]), (900, [Severity.RED]), (20, [])]
 )
 def test_one_sample_shows_status_that_a_declared_group_has_stopped(committed_s, expected) -> None:
-    group = detail("g", part(member=None, status=LagStatus.STOPPED, standing=None), members=())
+    group = detail("g", part(member=None, status=LagStatus.STOPPED, stall=None), members=())
     group = replace(group, stopped_at=committed_s and NOW - committed_s)
     detector = ProblemDetector()
     detector.limits = ProblemLimits(always_running=("g*",))

@@ -99,7 +99,7 @@ def test_commit_made_while_end_offsets_are_requested_is_not_reported_as_beyond_t
 
 def test_share_group_lag_comes_from_the_coordinator() -> None:
     book = GroupStore()
-    store_group(book, "g", None, {("t", 0): Committed(5, told_lag=3)})
+    store_group(book, "g", None, {("t", 0): Committed(5, reported_lag=3)})
     store_end_offsets(book, "g", {("t", 0): (10, 1.0)})
     (part,) = book.view.details["g"].parts or ()
     assert (part.committed, part.end, part.lag) == (5, 10, 3)
@@ -232,13 +232,13 @@ def test_search_for_the_consumers_of_a_topic_returns_partial_results_while_it_ru
     readers.begin(1)
     readers.add(1, 10, {"a"}, None)
     result = readers.result({1: 12, 2: 3})
-    assert (result.names, result.asked, result.of, result.is_complete) == ({"a"}, 10, 15, False)
+    assert (result.names, result.checked, result.of, result.is_complete) == ({"a"}, 10, 15, False)
     readers.add(1, 2, {"b"}, "no right")
     readers.end(1)
     readers.begin(2)
     readers.end(2)
     result = readers.result({1: 12, 2: 3})
-    assert (result.names, result.asked, result.is_complete, result.reasons) == (
+    assert (result.names, result.checked, result.is_complete, result.reasons) == (
         {"a", "b"},
         15,
         True,

@@ -41,7 +41,7 @@ class Cluster(SimulatedCluster, StateListener):
         monkeypatch.setattr(simulated_cluster, "_HANDLERS", {**simulated_cluster._HANDLERS, **handlers})
         monkeypatch.setattr(liveness, "ping", self._count_probe)
 
-    def picture(self, picture: ClusterState) -> None:
+    def on_state(self, picture: ClusterState) -> None:
         self.states.append(picture)
 
     @property
@@ -63,7 +63,7 @@ class Cluster(SimulatedCluster, StateListener):
             cluster = make_cluster(self.target)
             self.poll_state = cluster.poll.state
             self.poll_state.rests = True
-            cluster.pictures.listen(self)
+            cluster.publisher.listen(self)
             running = asyncio.create_task(cluster.run(with_groups=False))
             try:
                 await asyncio.sleep(5.5)

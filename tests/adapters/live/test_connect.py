@@ -95,7 +95,7 @@ async def test_console_uses_broker_metadata_if_zookeeper_belongs_to_a_different_
 async def test_a_broker_unregistered_by_ktui_is_not_shown_as_missing(tmp_path: Path) -> None:
     """Brokers before Kafka 4.0 do not report which brokers are registered."""
     cluster = make_cluster(target(closed_port()))
-    reducer = cluster.pictures.reducer
+    reducer = cluster.publisher.reducer
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(9)])])
     assert [each.id for each in reducer.apply([BrokersChanged(stamp(), [broker(1)])]).brokers] == [1, 9]
     operator = cluster.operator

@@ -8,7 +8,7 @@ from itertools import pairwise
 
 import pytest
 
-from ktui.adapters.alerts.causes import problem_sightings
+from ktui.adapters.alerts.causes import problem_observations
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import ConnectError
 from ktui.adapters.tunnels.tunnel import TunnelError
@@ -100,8 +100,8 @@ def test_silent_broker_that_is_never_fenced_does_not_delay_the_alerts_of_its_top
         cluster.disconnect(2, ConnectionRefusedError())
         cluster.out_of_sync.update((2, 3))
         await asyncio.sleep(29)
-        sightings = problem_sightings(cluster.states[-1], lambda _: {})
-        pending = {each.kind: each.hold_s for each in sightings if not each.is_explained}
+        observations = problem_observations(cluster.states[-1], lambda _: {})
+        pending = {each.kind: each.hold_s for each in observations if not each.is_explained}
         assert pending["broker-not-responding"] == 300
         assert pending.keys() & {"under-min-isr", "broker-catching-up"}
 

@@ -45,14 +45,14 @@ def test_task_submitted_to_the_cluster_monitor_runs_only_after_the_monitor_start
 
 def test_groups_are_unknown_while_their_check_is_postponed(feed: Feed) -> None:
     with feed.metadata_first():
-        wait_until(lambda: "groups" in feed.cluster.pictures.picture.problems.not_known, 10, "unknown groups")
+        wait_until(lambda: "groups" in feed.cluster.publisher.state.problems.not_known, 10, "unknown groups")
 
 
 def test_group_list_requested_before_the_cluster_monitor_starts_is_still_requested_afterwards(
     feed: Feed,
 ) -> None:
     wanted = GroupInterest(has_list=True)
-    feed.look_at_groups(wanted)
+    feed.set_group_interest(wanted)
     feed.start(lambda snapshot: None)
 
     async def current_interest(cluster: LiveCluster) -> GroupInterest:

@@ -45,7 +45,7 @@ def test_broker_failure_that_spans_several_log_batches_is_one_event_group():
     assert reducer.snapshot.shares[DEAD].in_sync == log.changes > RECORDS_PER_BATCH
     for batch in iter_log_batches(b"".join(log.storm())):
         reducer.apply(image.apply_batch(batch, seen_at=2.0))
-    (group,) = reducer.timeline.view.stories
+    (group,) = reducer.timeline.view.groups
     assert (group.broker, group.counts[EventKind.ISR_SHRANK]) == (DEAD, log.changes)
     assert reducer.snapshot.shares[DEAD].in_sync == 0
     assert reducer.snapshot.topics.health.under_replicated == log.changes
@@ -65,6 +65,6 @@ async def test_each_of_many_stuck_groups_and_failed_connectors_is_a_problem():
         GroupsSnapshot(is_listed=True, listed=tuple(listed.values()), by_name=listed, details=details)
     )
     publisher.take_connectors(ConnectorsSnapshot(connectors))
-    await seconds_until(lambda: publisher.picture.problems.of(ProblemKind.TASK_FAILED))
+    await seconds_until(lambda: publisher.state.problems.of(ProblemKind.TASK_FAILED))
     kinds = (ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED)
-    assert [len(publisher.picture.problems.of(kind)) for kind in kinds] == [1_000, 500]
+    assert [len(publisher.state.problems.of(kind)) for kind in kinds] == [1_000, 500]

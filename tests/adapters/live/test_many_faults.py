@@ -19,12 +19,12 @@ def test_memory_stays_bounded_while_brokers_repeatedly_fail_and_recover() -> Non
     for number in range(UNTIL_FULL):
         cluster.fault(number)
     full = retained_bytes(cluster.scripted.reducer, cluster.rates)
-    event_groups = len(cluster.picture.timeline.stories)
+    event_groups = len(cluster.state.timeline.groups)
     for number in range(UNTIL_FULL):
         cluster.fault(number)
     assert retained_bytes(cluster.scripted.reducer, cluster.rates) < 1.05 * full
-    assert len(cluster.picture.timeline.stories) <= event_groups
-    assert cluster.picture.timeline.dropped, "the limit was reached"
+    assert len(cluster.state.timeline.groups) <= event_groups
+    assert cluster.state.timeline.dropped, "the limit was reached"
 
 
 @pytest.mark.matrix
@@ -32,5 +32,5 @@ def test_memory_stays_below_40_mb_with_the_default_limits() -> None:
     cluster = FaultyCluster(timeline_bytes=timeline.LIMIT_BYTES, rates_bytes=MEMORY_BYTES)
     for number in range(2_000):
         cluster.fault(number)
-    assert cluster.picture.timeline.dropped, "the limit was reached"
+    assert cluster.state.timeline.dropped, "the limit was reached"
     assert retained_bytes(cluster.scripted.reducer, cluster.rates) < 40e6

@@ -69,7 +69,7 @@ class SlowZooKeeper:
 
 def open_fake_cluster(cluster: Any) -> OpenCluster:
     changed = asyncio.Event()
-    cluster.pictures = StatePublisher(lambda cluster_state: changed.set())
+    cluster.publisher = StatePublisher(lambda cluster_state: changed.set())
     cluster.run = lambda **wanted: LiveCluster.run(cluster, **wanted)
     return OpenCluster(cluster, changed)
 
@@ -79,7 +79,9 @@ async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -
 
     async def nothing() -> None: ...
 
-    state = SimpleNamespace(is_kind_told=True, log=SimpleNamespace(is_pending=False), scope=LIVE, mode=None)
+    state = SimpleNamespace(
+        is_mode_reported=True, log=SimpleNamespace(is_pending=False), scope=LIVE, mode=None
+    )
     settings = SimpleNamespace(has_failed=False)
     poll = SimpleNamespace(first_round=nothing, last_error=lambda: None, state=state, settings=settings)
     poll.controller = SimpleNamespace(foreign={})
@@ -127,7 +129,7 @@ async def test_partial_snapshot_lists_the_data_that_was_still_missing_at_the_tim
     polling.controller.is_decided.set()
     polling.settings.on_names(["orders", "payments"], [], [])
     polling.last_error = lambda: None  # type: ignore[method-assign]
-    polling.state.is_kind_told = True
+    polling.state.is_mode_reported = True
     target = ConnectionConfig(timeout_s=0.01)
     cluster: Any = SimpleNamespace(
         sources=[SlowSettings()],

@@ -103,11 +103,11 @@ class Console:
         return self.requested[ApiKey.METADATA, name], self.requested[ApiKey.LIST_OFFSETS, name]
 
     def is_troubled(self, name: str) -> bool:
-        topic = self.cluster.pictures.picture.snapshot.topics.get(name)
-        return topic is not None and bool(topic.health.troubled)
+        topic = self.cluster.publisher.state.snapshot.topics.get(name)
+        return topic is not None and bool(topic.health.unhealthy)
 
     def is_healthy(self, broker_id: int) -> bool:
-        (broker,) = (each for each in self.cluster.pictures.picture.snapshot.brokers if each.id == broker_id)
+        (broker,) = (each for each in self.cluster.publisher.state.snapshot.brokers if each.id == broker_id)
         return broker.state is BrokerState.UP and broker.silent_since is None
 
 

@@ -257,7 +257,7 @@ class Notes:
     def rates(self, view: RatesSnapshot) -> None:
         self.received.append(view)
 
-    def picture(self, cluster_state: ClusterState) -> None:
+    def on_state(self, cluster_state: ClusterState) -> None:
         self.received.append(cluster_state)
 
 

@@ -45,7 +45,7 @@ def test_rolling_restart_shows_no_unreachable_controller_as_up(monkeypatch: pyte
 
     cluster.watch(scenario)
     snapshot = cluster.states[-1].snapshot
-    assert [(probe.answers, probe._is_silent) for probe in snapshot.controllers] == [(None, True)] * 3
+    assert [(probe.answers, probe.is_silent) for probe in snapshot.controllers] == [(None, True)] * 3
     assert not [node for node in node_statuses(snapshot) if node.is_controller]
 
 
@@ -53,7 +53,7 @@ def test_rolling_restart_shows_no_unreachable_controller_as_up(monkeypatch: pyte
     ("closing", "condition", "step"),
     [
         pytest.param({8, 9}, NodeCondition.DOWN, SuggestedAction.START, id="other-security"),
-        pytest.param(set(), NodeCondition.LAGGING, SuggestedAction.LOOK, id="firewall"),
+        pytest.param(set(), NodeCondition.LAGGING, SuggestedAction.INVESTIGATE, id="firewall"),
     ],
 )
 def test_voter_that_refuses_is_down_only_if_others_accept_connections(

@@ -54,7 +54,7 @@ class Running:
         made, self.events = poll_state(mode, bootstrap_controllers=ADDRESSES)
         made.pool.security = PLAINTEXT  # type: ignore[misc]
         made.controllers = cast(BrokerPool, quorum)
-        made.log = self.standing = LogCoverage(is_wanted=True)
+        made.log = self.health_hint = LogCoverage(is_wanted=True)
         self.poll_state = made
         self.source = MetadataLogSource(made)
 

@@ -199,8 +199,8 @@ async def test_damage_while_following_falls_back_to_polling(
     batch[byte] ^= 1
     quorum.append(LOG[0], 2)
     async with running(quorum) as source:
-        await until(lambda: source.standing.is_live)
+        await until(lambda: source.health_hint.is_live)
         quorum.append(bytes(batch), 2)
         quorum.append(LOG[2], 2)
-        await until(lambda: source.standing.state is LogState.STALE)
+        await until(lambda: source.health_hint.state is LogState.STALE)
         assert source.fault() is not None

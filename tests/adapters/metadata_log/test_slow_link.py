@@ -52,11 +52,11 @@ def test_brokers_are_polled_until_a_backlog_has_arrived_and_a_prompt_response_fo
         async with running(sample_log_batches()) as made:
             for start in (10, 100):
                 await sleep_until(start)
-                assert (made.standing.is_live, made.fault()) == (True, None)
+                assert (made.health_hint.is_live, made.fault()) == (True, None)
                 downloads_s.extend([30, 30])
                 for later_s in (7, 35, 59):
                     await sleep_until(start + later_s)
-                    assert not made.standing.covers
+                    assert not made.health_hint.covers
                     assert "could not catch up" in (made.fault() or "")
 
     run_virtual(observe(), monkeypatch)
@@ -69,7 +69,7 @@ def test_log_stays_live_at_a_distance_that_it_can_keep_up_with(
         downloads_s.extend([4] * 20)
         async with running(sample_log_batches()) as made:
             await sleep_until(60)
-            assert (made.standing.is_live, made.events.reasons("metadata log")) == (True, [])
+            assert (made.health_hint.is_live, made.events.reasons("metadata log")) == (True, [])
 
     run_virtual(observe(), monkeypatch)
 
@@ -84,9 +84,9 @@ def test_first_state_includes_what_was_committed_during_a_slow_load(
             await sleep_until(10)
             quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1)
             await sleep_until(32)
-            assert (made.standing.state, reported_names(made)) == (LogState.LOADING, [])
+            assert (made.health_hint.state, reported_names(made)) == (LogState.LOADING, [])
             await sleep_until(34)
-            assert (made.standing.state, reported_names(made)) == (LogState.LIVE, ["orders", "later"])
+            assert (made.health_hint.state, reported_names(made)) == (LogState.LIVE, ["orders", "later"])
 
     run_virtual(observe(), monkeypatch)
 
@@ -98,7 +98,7 @@ def test_brokers_are_polled_if_every_response_is_too_slow_from_the_start(
         downloads_s.extend([6] * 20)
         async with running(sample_log_batches()) as made:
             await sleep_until(40)
-            assert not made.standing.covers
+            assert not made.health_hint.covers
             assert "could not catch up" in (made.fault() or "")
 
     run_virtual(observe(), monkeypatch)

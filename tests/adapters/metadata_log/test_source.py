@@ -27,9 +27,9 @@ from tests.support.virtual_time import run_virtual
 
 async def test_brokers_need_not_be_polled_while_the_metadata_log_is_being_followed() -> None:
     async with running(sample_log_batches()) as made:
-        assert made.standing.covers, "a head start"
-        await until(lambda: made.standing.is_live)
-        assert made.standing.covers
+        assert made.health_hint.covers, "a head start"
+        await until(lambda: made.health_hint.is_live)
+        assert made.health_hint.covers
         assert made.fault() is None
         assert made.source.heard_at() is not None
 
@@ -38,14 +38,14 @@ async def test_ktui_falls_back_to_polling_if_access_to_the_metadata_log_is_denie
     quorum = sample_log_batches()
     quorum.top_level_error = 31
     async with running(quorum) as made:
-        await until(lambda: made.standing.state is LogState.STALE)
+        await until(lambda: made.health_hint.state is LogState.STALE)
         assert made.fault() == (
             "needs ClusterAction on Cluster (on the controllers' listener); polling the brokers instead"
         )
-        assert not made.standing.covers
+        assert not made.health_hint.covers
         quorum.top_level_error = 0
         made.source.refresh()
-        await until(lambda: made.standing.is_live)
+        await until(lambda: made.health_hint.is_live)
         assert made.fault() is None
 
 
@@ -55,7 +55,7 @@ async def test_metadata_log_is_followed_once_the_controllers_become_reachable() 
     async with running(quorum) as made:
         await until(lambda: "connection refused" in (made.fault() or ""))
         quorum.down = set()
-        await until(lambda: made.standing.is_live and made.fault() is None)
+        await until(lambda: made.health_hint.is_live and made.fault() is None)
 
 
 @pytest.mark.parametrize(("delay_s", "falls_back"), [(0, False), (2, False), (6, True)])
@@ -74,9 +74,9 @@ def test_brokers_are_polled_only_until_a_late_controller_responds(
         async with running(sample_log_batches()) as made:
             made.poll_state.target = replace(made.poll_state.target, bootstrap_servers=ADDRESSES[:1])
             await asyncio.sleep(5)
-            assert made.standing.state is (LogState.STALE if falls_back else LogState.LIVE)
+            assert made.health_hint.state is (LogState.STALE if falls_back else LogState.LIVE)
             await asyncio.sleep(5)
-            assert (made.standing.state, made.fault()) == (LogState.LIVE, None)
+            assert (made.health_hint.state, made.fault()) == (LogState.LIVE, None)
             faults = [each for each in made.events.reasons("metadata log") if each]
             assert ["no controller has responded" in each for each in faults] == [True] * falls_back
 
@@ -89,7 +89,7 @@ def test_brokers_are_polled_only_until_a_late_controller_responds(
 async def test_missing_quorum_leader_is_reported_only_after_a_grace_period(monkeypatch: Any) -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
-        await until(lambda: made.standing.is_live)
+        await until(lambda: made.health_hint.is_live)
         quorum.leader = None
         request_count = len(quorum.sent)
         await until(lambda: len(quorum.sent) > request_count + 6)
@@ -109,8 +109,8 @@ async def test_metadata_log_of_another_cluster_is_not_followed() -> None:
     quorum.top_level_error = 104
     async with running(quorum) as made:
         await until(lambda: "belong to another cluster" in (made.fault() or ""))
-        assert made.standing.state is LogState.STALE
-        assert not made.standing.covers, "the brokers are polled instead"
+        assert made.health_hint.state is LogState.STALE
+        assert not made.health_hint.covers, "the brokers are polled instead"
         assert not any(isinstance(event, TopicsReplaced) for event in made.events)
 
         quorum.top_level_error = 0
@@ -121,12 +121,12 @@ async def test_metadata_log_of_another_cluster_is_not_followed() -> None:
 async def test_topic_deleted_while_metadata_fetches_failed_is_removed_once_they_resume() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
-        await until(lambda: made.standing.is_live)
+        await until(lambda: made.health_hint.is_live)
         quorum.top_level_error = 104
-        await until(lambda: made.standing.state is LogState.STALE)
+        await until(lambda: made.health_hint.state is LogState.STALE)
         quorum.append(batch_of([Record(9, {"topic": b"o" * 16})], 3), 1)
         quorum.top_level_error = 0
-        await until(lambda: made.standing.is_live)
+        await until(lambda: made.health_hint.is_live)
         gone = [name for event in made.events if isinstance(event, TopicsReplaced) for name in event.removed]
         assert gone == ["orders"]
 
@@ -141,13 +141,13 @@ async def test_metadata_log_reader_skips_unknown_record_types_but_stops_at_an_un
 ):
     quorum = sample_log_batches()
     async with running(quorum) as made:
-        await until(lambda: made.standing.is_live)
+        await until(lambda: made.health_hint.is_live)
         quorum.append(batch_bytes([b"\x01\x63\x00\x00"], 3), 1)
         await until(lambda: made.events.reasons("records"))
         assert made.events.reasons("records")[-1] == "unsupported records: 1 of type 99 version 0"
-        assert made.standing.is_live
+        assert made.health_hint.is_live
         quorum.append(batch_bytes([b"\x01\x05\x09" + bytes(20)], 4), 1)
-        await until(lambda: made.standing.state is LogState.STALE)
+        await until(lambda: made.health_hint.state is LogState.STALE)
         assert "contains records that this version of ktui cannot read" in (made.fault() or "")
 
 
@@ -166,7 +166,7 @@ async def test_undecodable_metadata_log_is_retried_only_after_a_cluster_upgrade_
             await rest(seconds)
 
         monkeypatch.setattr(made.source, "_sleep", counted)
-        await until(lambda: made.standing.state is LogState.STALE)
+        await until(lambda: made.health_hint.state is LogState.STALE)
         request_count = len(quorum.sent)
         await until(lambda: len(rests) > 20)
         made.poll_state.metadata_version = "4.4-IV2"
@@ -182,8 +182,8 @@ async def test_undecodable_metadata_log_is_retried_only_after_a_cluster_upgrade_
 async def test_topics_without_config_overrides_use_the_static_broker_defaults() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
-        await until(lambda: made.standing.is_live)
-        made.standing.defaults = TopicSettings(min_isr=2)
+        await until(lambda: made.health_hint.is_live)
+        made.health_hint.defaults = TopicSettings(min_isr=2)
         reported = {"orders": TopicSettings(min_isr=2)}
         await until(lambda: cast(SettingsChanged, made.events.last(SettingsChanged)).settings == reported)
         quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1)
@@ -198,12 +198,12 @@ async def test_broker_defaults_received_while_the_metadata_log_loads_are_applied
 
     def create_image_then_set_defaults() -> MetadataImage:
         image = fresh()
-        made.standing.defaults = defaults
+        made.health_hint.defaults = defaults
         return image
 
     made.source._follower._create_image = create_image_then_set_defaults  # type: ignore[method-assign]
     task = asyncio.create_task(made.source.run(made.events))
-    await until(lambda: made.standing.is_live)
+    await until(lambda: made.health_hint.is_live)
     task.cancel()
     events = [event for event in made.events if isinstance(event, SettingsChanged)]
     assert {settings.cleanup_policy for settings in events[-1].settings.values()} == {"delete"}

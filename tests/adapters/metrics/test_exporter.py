@@ -29,10 +29,10 @@ def test_metrics_page_is_rendered_again_only_after_a_change_or_when_it_expires(
 ) -> None:
     monkeypatch.setattr(time, "thread_time", lambda: 0.0)
     state = with_broker(ClusterState(), BrokerState.UP)
-    publisher = SimpleNamespace(picture=state, snapshot=ClusterSnapshot)
+    publisher = SimpleNamespace(state=state, snapshot=ClusterSnapshot)
     cluster: Any = SimpleNamespace(
         pool=StubPool(),
-        pictures=publisher,
+        publisher=publisher,
         groups=SimpleNamespace(view=state.groups, set_interest=lambda _: None, is_mid_cycle=False),
     )
     exporter = MetricsExporter(cluster, "production", interval_s=60)
@@ -46,12 +46,12 @@ def test_metrics_page_is_rendered_again_only_after_a_change_or_when_it_expires(
         running = asyncio.create_task(exporter.run())
         assert await is_rendered_within(1)
         assert not await is_rendered_within(20)
-        publisher.picture = with_broker(state, BrokerState.MISSING)
+        publisher.state = with_broker(state, BrokerState.MISSING)
         assert await is_rendered_within(1)
         assert b"\nkafka_brokers 0" in [piece.text() for piece in response_pieces([exporter.page])]
         assert not await is_rendered_within(20)
         groups = replace(state.groups, details={"billing": GroupDetail("billing", read_at=1.0)})
-        publisher.picture = replace(publisher.picture, groups=groups)
+        publisher.state = replace(publisher.state, groups=groups)
         assert await is_rendered_within(1)
         assert await is_rendered_within(121)  # so that stale samples expire
         running.cancel()

@@ -248,7 +248,7 @@ async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_
 
     def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:
         """Return the lines served for the cluster alone and alongside another cluster."""
-        cluster.pictures.picture = ClusterState(snapshot, groups=view(*map(listed, groups)))
+        cluster.publisher.state = ClusterState(snapshot, groups=view(*map(listed, groups)))
         pieces = [
             *response_pieces([exporter.current_page()]),
             *response_pieces([exporter.current_page(), {}]),
@@ -320,7 +320,7 @@ async def test_topics_and_groups_are_aggregated_separately_and_the_switch_is_log
     state = ClusterState(snapshot, groups=view(*map(listed, details), details=details))
     log = []
     poller = SimpleNamespace(pace=1, view=state.groups, is_mid_cycle=False)
-    cluster = SimpleNamespace(pool=StubPool(), pictures=SimpleNamespace(picture=state), groups=poller)
+    cluster = SimpleNamespace(pool=StubPool(), publisher=SimpleNamespace(state=state), groups=poller)
     exporter = MetricsExporter(cluster, "c", interval_s=0.1, log=log.append)
     with suppress(TimeoutError):
         await asyncio.wait_for(exporter._render_pages(), 3)

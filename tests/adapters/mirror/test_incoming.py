@@ -7,7 +7,7 @@ from functools import partial
 
 import pytest
 
-from ktui.adapters.alerts.causes import is_confirmed_recovered, problem_sightings
+from ktui.adapters.alerts.causes import is_confirmed_recovered, problem_observations
 from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
@@ -88,7 +88,7 @@ def test_alert_for_a_stopped_mirror_flow_resolves_only_if_heartbeats_resume_or_a
         flows = detector.flows = IncomingFlows((after(-600, -600),) if second < 200 else tuple(later))
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)
         is_recovered = partial(is_confirmed_recovered, state=state, watched_s=3_600, hidden=hidden)
-        alerts = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
+        alerts = tracker.update(problem_observations(state, lambda _: {}), is_recovered, NOW + second)
         changes += [bool(alert.ends_at) for alert in alerts if alert.key == "mirror-stopped:eu"]
     assert changes == ([False, True] if is_resolved else [False])
 
@@ -106,6 +106,6 @@ def test_alert_for_a_failed_mirror_task_resolves_only_if_the_task_states_show_it
         flows = detector.flows = IncomingFlows(failures={"eu": (failure,)} if second < 200 else later)
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)
         is_recovered = partial(is_confirmed_recovered, state=state, watched_s=3_600, hidden=())
-        alerts = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
+        alerts = tracker.update(problem_observations(state, lambda _: {}), is_recovered, NOW + second)
         changes += [bool(alert.ends_at) for alert in alerts if alert.key == "mirror-task-failed:eu"]
     assert changes == ([False, True] if is_resolved else [False])

@@ -88,6 +88,6 @@ def state(
     pool = cast(BrokerPool, NowherePool())
     made = PollState(ConnectionConfig(**target), pool, pool, events, mode)  # type: ignore[arg-type]
     made.brokers = {i: Broker(i, f"host{i}", 9092, None, BrokerState.UP) for i in brokers}
-    made.is_kind_told = True
+    made.is_mode_reported = True
     made.orient()
     return made, events

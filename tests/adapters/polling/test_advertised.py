@@ -97,10 +97,10 @@ def test_cluster_list_shows_a_cluster_as_unreachable_until_an_advertised_address
     )
     known = make_known_clusters(profile("a", server.address))
     silent = wait_for_summary(known, "a", lambda glance: glance.health is ClusterHealth.SILENT)
-    assert silent.trouble == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
+    assert silent.blocked_reason == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
     del server.elsewhere[3]
     known.by_name["a"].refresh(with_login=False)
-    wait_for_summary(known, "a", lambda glance: glance.is_answering)
+    wait_for_summary(known, "a", lambda glance: glance.is_responding)
 
 
 def test_watch_command_reports_a_cluster_as_down_if_its_advertised_addresses_are_unreachable(

@@ -33,7 +33,7 @@ async def connected_poller(
 
     async def describe(link: Link) -> ClusterDescription:
         await send_raw_request(link)
-        return ClusterDescription("c", listed, tells_fenced=True)
+        return ClusterDescription("c", listed, reports_fenced=True)
 
     monkeypatch.setattr(brokers, "describe_cluster", describe)
     monkeypatch.setattr(brokers, "QUICK_TIMEOUT_S", PATIENCE_S)

@@ -30,7 +30,7 @@ async def test_empty_broker_list_from_a_starting_broker_is_rejected(monkeypatch:
     responses = [THREE, ()]
 
     async def describe(*_: Any, **__: Any) -> ClusterDescription:
-        return ClusterDescription("c", responses.pop(0), tells_fenced=False)
+        return ClusterDescription("c", responses.pop(0), reports_fenced=False)
 
     monkeypatch.setattr(module, "describe_cluster", describe)
     shared, events = state(Mode.ZOOKEEPER)
@@ -53,7 +53,7 @@ class Silent:
         self.queried.append(link.node)
         if link.node not in self.responding:
             raise NoResponseError("silent")
-        return ClusterDescription("c", THREE, tells_fenced=True)
+        return ClusterDescription("c", THREE, reports_fenced=True)
 
 
 async def test_broker_list_is_fetched_from_another_broker_after_the_first_one_times_out(
@@ -108,7 +108,7 @@ async def test_broker_that_refuses_connections_is_marked_missing_while_the_quoru
     monkeypatch: pytest.MonkeyPatch, has_no_quorum: bool, refusing: set[int], up: list[int]
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:
-        return ClusterDescription("c", THREE, tells_fenced=True)
+        return ClusterDescription("c", THREE, reports_fenced=True)
 
     async def versions(link: UnconnectedLink) -> None:
         if link.node in refusing and not is_restarted:
@@ -136,7 +136,7 @@ async def test_unfenced_broker_that_refuses_connections_counts_as_up_only_while_
     """Broker 2 is alive, but its advertised address refuses our connections, as with a missing port-forward."""
 
     async def describe(_: UnconnectedLink) -> ClusterDescription:
-        return ClusterDescription("c", THREE, tells_fenced=True)
+        return ClusterDescription("c", THREE, reports_fenced=True)
 
     async def versions(link: UnconnectedLink) -> None:
         if link.node == 2:
@@ -159,7 +159,7 @@ async def test_dead_broker_stays_missing_even_if_stale_metadata_lists_it_again(
     """After the quorum returns, a probe may time out, and a broker that was hung may report an old list."""
 
     async def describe(_: UnconnectedLink) -> ClusterDescription:
-        return ClusterDescription("c", listed, tells_fenced=False)
+        return ClusterDescription("c", listed, reports_fenced=False)
 
     async def versions(link: UnconnectedLink) -> None:
         if link.node == 3:
@@ -218,7 +218,7 @@ async def test_broker_poller_notifies_other_pollers_once_when_it_recovers_from_a
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:
-        return ClusterDescription("c", THREE, tells_fenced=True)
+        return ClusterDescription("c", THREE, reports_fenced=True)
 
     monkeypatch.setattr(module, "describe_cluster", describe)
     changes: list[bool] = []
@@ -244,7 +244,7 @@ async def test_broker_that_refuses_connections_is_missing_during_a_suspected_zoo
     monkeypatch: pytest.MonkeyPatch, failed_at: str | None, zookeeper: str | None, up: list[int]
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:
-        return ClusterDescription("c", THREE, tells_fenced=False)
+        return ClusterDescription("c", THREE, reports_fenced=False)
 
     async def versions(link: UnconnectedLink) -> None:
         if link.node == 2:
@@ -268,7 +268,7 @@ async def test_refusing_broker_is_left_for_the_next_controller_to_fence_during_a
     monkeypatch: pytest.MonkeyPatch, leaderless_s: int, has_majority: bool | None, up: list[int]
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:
-        return ClusterDescription("c", THREE, tells_fenced=True)
+        return ClusterDescription("c", THREE, reports_fenced=True)
 
     async def versions(link: UnconnectedLink) -> None:
         if link.node == 2:

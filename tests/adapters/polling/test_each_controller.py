@@ -7,7 +7,7 @@ import pytest
 
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import Leader
-from ktui.adapters.cluster.events import ControllersAsked
+from ktui.adapters.cluster.events import ControllersProbed
 from ktui.adapters.cluster.model import ControllerProbe, Quorum, QuorumReplica
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
@@ -88,8 +88,8 @@ def controllers(monkeypatch: pytest.MonkeyPatch) -> Controllers:
 
 
 def last_probes(events: EmittedEvents) -> dict[int | None, ControllerProbe]:
-    event = events.last(ControllersAsked)
-    assert isinstance(event, ControllersAsked)
+    event = events.last(ControllersProbed)
+    assert isinstance(event, ControllersProbed)
     return {each.id: each for each in event.controllers}
 
 
@@ -213,8 +213,8 @@ async def test_controllers_with_unknown_ids_each_get_their_own_probe_result(cont
     poller = EachControllerPoller(shared)
     poller.learn(None)
     await poller.poll()
-    event = events.last(ControllersAsked)
-    assert isinstance(event, ControllersAsked)
+    event = events.last(ControllersProbed)
+    assert isinstance(event, ControllersProbed)
     assert [(each.answers, each.since) for each in event.controllers] == [
         (True, None),
         (True, None),

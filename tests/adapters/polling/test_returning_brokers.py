@@ -35,7 +35,7 @@ async def test_log_dirs_are_requested_again_soon_if_a_starting_broker_refuses_th
         return response
 
     async def describe_cluster(*_: object) -> ClusterDescription:
-        return ClusterDescription("c", (DescribedBroker(1, "h", 1, None),), tells_fenced=True)
+        return ClusterDescription("c", (DescribedBroker(1, "h", 1, None),), reports_fenced=True)
 
     monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", describe_log_dirs)
     monkeypatch.setattr(brokers, "describe_cluster", describe_cluster)
@@ -45,7 +45,7 @@ async def test_log_dirs_are_requested_again_soon_if_a_starting_broker_refuses_th
     polling = PollSource(ConnectionConfig(), pool, pool)
     polling.state.sink = EmittedEvents()
     polling.state.mode = Mode.KRAFT
-    polling.state.is_kind_told = True
+    polling.state.is_mode_reported = True
     await polling.brokers.poll()
     task = asyncio.create_task(polling.log_dirs.run())
     async with asyncio.timeout(5):

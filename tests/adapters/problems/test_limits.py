@@ -64,7 +64,7 @@ def test_ignored_problems_are_not_counted_in_the_summary_row_of_a_long_problem_l
 async def test_problem_list_omits_the_problems_that_the_profile_ignores() -> None:
     made = make_cluster(ConnectionConfig(bootstrap_servers=(Address("127.0.0.1", 1),), limits=LIMITS))
     seen = kraft([topic("test-a", [partition(0, (1,))]), topic("audit", [partition(0, (1,))])])
-    problems = made.pictures.problems.check(seen, now=NOW).problems
+    problems = made.publisher.problems.check(seen, now=NOW).problems
     assert [problem.key for problem in problems] == ["one-copy:audit"]
 
 

@@ -268,7 +268,7 @@ def test_restarted_recorder_appends_to_the_existing_recording(
     assert not recording.is_truncated
     _, shown = play(list(recording.steps(0)))
     assert shown == dict(first.lived) | dict(second.lived)
-    assert [c.begins_anew for c in recording.index.chapters] == [True, False, True]
+    assert [c.follows_gap for c in recording.index.chapters] == [True, False, True]
 
 
 @pytest.mark.thorough

@@ -20,7 +20,7 @@ from tests.support.patience import PATIENCE_S
 def fake_session(directory: Path, publisher: StatePublisher) -> RecordingSession:
     poll = SimpleNamespace(rates=SimpleNamespace(store=RateStore(), pin=lambda topics: None))
     cluster: Any = SimpleNamespace(poll=poll, last_error=lambda: None, period_s=lambda: 1.0)
-    cluster.pictures = publisher
+    cluster.publisher = publisher
     cluster.heard_at = lambda: None
     return RecordingSession(
         cluster, RecordingFile(directory / "made-up.ktui", limit_bytes=1 << 20), "made-up"

@@ -49,7 +49,7 @@ def assert_jumps_arrive(tape: Recording) -> None:
         jumped.at = tape.ends_at  # so that it goes back
         jumped.seek(chapter.at)
         assert player_state(jumped) == player_state(played)
-    assert len(played.timeline().stories) > 2
+    assert len(played.timeline().groups) > 2
 
 
 def test_seeking_gives_the_same_state_as_playback_in_both_the_old_and_new_recording_format(
@@ -64,7 +64,7 @@ def test_seeking_gives_the_same_state_as_playback_in_both_the_old_and_new_record
             studio.reducer.apply(events)
             studio.recorder.events(events)
         elif isinstance(step, HealthStep):
-            studio.recorder.tick(step.pulse)
+            studio.recorder.tick(step.source_health)
     studio.recorder.close()
     tape = Recording(tmp_path / "r")
     read = list[bytes]()
@@ -110,7 +110,7 @@ def test_seeking_in_a_replay_shows_the_cluster_state_before_the_full_timeline_is
         == snapshot_content(second.snapshot)
         == snapshot_content(played.snapshot)
     )
-    assert len(first.timeline.stories) < len(second.timeline.stories) == len(played.timeline().stories)
+    assert len(first.timeline.groups) < len(second.timeline.groups) == len(played.timeline().groups)
 
 
 def test_seeking_into_a_corrupt_section_succeeds_and_marks_the_recording_as_damaged(

@@ -191,7 +191,7 @@ def test_tail_summary_reports_a_start_offset_that_is_deleted_or_past_the_log_end
     view = read(cluster, replace(SEARCH, start=Offset(offset)), monkeypatch)
     assert (view.counts.matched, *summary(view)) == (matched, is_complete, [(kind, [0]) for kind in kinds])
     assert all(f"offset {offset} " in gap.reason for gap in view.account.gaps)
-    assert (view.sentence == "All records were read.") == (not kinds)
+    assert (view.message == "All records were read.") == (not kinds)
 
 
 def test_tail_keeps_a_requested_start_offset_beyond_the_last_stable_offset(
@@ -211,7 +211,7 @@ async def test_tail_is_incomplete_if_the_offset_lookup_for_its_start_time_fails(
     context.cursors[3] = PartitionCursor(3, start=9, position=9, first_end=9, why_start_unknown="timed out")
     context.finish(StopReason.END, "")
     assert summary(context.view()) == (False, [("start-unknown", [3])])
-    assert "partition 3: timed out" in str(context.view().sentence)
+    assert "partition 3: timed out" in str(context.view().message)
 
 
 def replayed() -> LogCluster:

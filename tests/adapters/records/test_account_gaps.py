@@ -46,10 +46,10 @@ GAPS = {
     "partition 0 could not": ("unavailable", view({"trouble": "no leader"}, spec=FOLLOW)),
     "topic t is gone": (
         "topic-deleted",
-        view(OFFLINE, UNREAD, stopped=StopReason.DELETED, sentence="Topic t is gone."),
+        view(OFFLINE, UNREAD, stopped=StopReason.DELETED, message="Topic t is gone."),
     ),
-    "IDs differ": ("failed", view(UNREAD, stopped=StopReason.FAILED, sentence="IDs differ")),
-    "noSQL": ("failed", view({}, stopped=StopReason.FAILED, sentence="NoSQL")),
+    "IDs differ": ("failed", view(UNREAD, stopped=StopReason.FAILED, message="IDs differ")),
+    "noSQL": ("failed", view({}, stopped=StopReason.FAILED, message="NoSQL")),
     "reading failed": ("failed", view(stopped=StopReason.FAILED)),
     "reading stopped": ("stopped", view({}, stopped=StopReason.INTERRUPT)),
     "reading stopped before": (

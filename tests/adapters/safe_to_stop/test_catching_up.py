@@ -22,7 +22,7 @@ async def test_replica_lag_in_bytes_is_the_log_size_difference_from_the_leader()
 async def test_replica_lag_in_bytes_is_unknown_if_the_follower_does_not_respond() -> None:
     brokers = FakeBrokers({1: ()}, bytes={1: {"orders": {1: 1000}}})
     gaps = await measure_replica_gaps(brokers.pool, LACKING, assess_stop(LACKING), 5)
-    assert (gaps.bytes, gaps.untold) == ({}, {("orders", 1, 3)})
+    assert (gaps.bytes, gaps.unreported) == ({}, {("orders", 1, 3)})
 
 
 @pytest.mark.parametrize(

@@ -91,7 +91,7 @@ def test_brokers_that_are_safe_to_stop_separately_can_be_unsafe_to_stop_together
 def test_safe_to_stop_check_counts_an_isr_member_only_if_its_broker_responds() -> None:
     """Broker 3 has crashed, and the metadata still shows it in sync."""
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2)])
-    found = verdict(snapshot, answering=(1, 2))
+    found = verdict(snapshot, responding=(1, 2))
     assert reason_summary(found) == ("block refuses-writes 3", "block unknown 3")
     assert [reason.unseen for reason in found.blocks] == [None, MissingEvidence.BROKERS]
     gone = replace(snapshot, brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
@@ -112,7 +112,9 @@ def test_a_broker_that_is_already_down_is_safe_to_stop() -> None:
 
 
 def test_unresponsive_broker_is_not_safe_to_stop_if_it_holds_the_last_in_sync_replica() -> None:
-    assert reason_summary(verdict(kraft([orders((1, 2), (1,), 1)]), answering=(2, 3))) == ("block offline 2",)
+    assert reason_summary(verdict(kraft([orders((1, 2), (1,), 1)]), responding=(2, 3))) == (
+        "block offline 2",
+    )
 
 
 def test_safe_to_stop_check_lists_every_partition_that_would_fall_below_min_isr() -> None:
@@ -180,7 +182,7 @@ def test_safe_to_stop_check_suggests_waiting_for_a_lagging_broker_only_if_waitin
 
 
 def test_unresponsive_brokers_do_not_block_stopping_a_controller() -> None:
-    assert reason_summary(verdict(kraft([]), 102, answering=(1, 2))) == YES
+    assert reason_summary(verdict(kraft([]), 102, responding=(1, 2))) == YES
 
 
 def test_safe_to_stop_check_lists_brokers_before_controllers_and_marks_the_active_controller() -> None:
@@ -288,7 +290,7 @@ def test_only_a_lagging_and_silent_dedicated_voter_is_already_stopped() -> None:
 
 
 def test_unresponsive_broker_does_not_wait_for_itself() -> None:
-    found = assess_stop(kraft([]), (1, 3), answering=(1,))
+    found = assess_stop(kraft([]), (1, 3), responding=(1,))
     assert [reason.waits_for for reason in found.blocks] == [(2,), (2,)]
 
 

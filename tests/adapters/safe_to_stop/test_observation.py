@@ -51,7 +51,7 @@ def test_rolling_restart_counts_the_out_of_sync_replicas_of_a_stopped_broker() -
 
 def test_rolling_restart_shows_a_broker_as_down_if_it_did_not_respond_to_the_safe_to_stop_check() -> None:
     snapshot = kraft([topic("a", [partition(0, (1, 2, 3), (1, 2, 3))])])
-    nodes = {node.id: node for node in node_statuses(snapshot, assess_stop(snapshot, answering=(1, 2)), {})}
+    nodes = {node.id: node for node in node_statuses(snapshot, assess_stop(snapshot, responding=(1, 2)), {})}
     assert [id for id, node in nodes.items() if not node.is_up] == [3]
     assert nodes[3].is_only_silent
     assert nodes[1].may_stop is False

@@ -166,11 +166,11 @@ def test_silent_broker_is_not_known_to_be_down_without_zookeeper() -> None:
     assert (found.is_away, found.answer) == (False, "no")
 
 
-@pytest.mark.parametrize(("isr", "answering"), [((1, 2, 3), (1, 2)), ((1, 2), (1, 2, 3))])
+@pytest.mark.parametrize(("isr", "responding"), [((1, 2, 3), (1, 2)), ((1, 2), (1, 2, 3))])
 def test_block_tells_a_silent_replica_from_one_that_is_out_of_sync(
-    isr: tuple[int, ...], answering: tuple[int, ...]
+    isr: tuple[int, ...], responding: tuple[int, ...]
 ) -> None:
-    worst = assess_stop(kraft([orders((1, 2, 3), isr, 2)]), (1,), answering=answering).blocks[0]
+    worst = assess_stop(kraft([orders((1, 2, 3), isr, 2)]), (1,), responding=responding).blocks[0]
     assert (worst.waits_for, worst.awaits_response) == ((3,), 3 in isr)
 
 

@@ -188,11 +188,11 @@ def test_a_new_problem_pauses_the_rolling_restart_until_it_resolves() -> None:
     polls = PolledRestart(ONE, TWO, problems=["group-stuck:reports"])
     assert polls.round.advice is RestartAdvice.STOP, "it was there before"
     both = ["group-stuck:reports", "disk-full:2"]
-    assert polls.poll(problems=both).advice is RestartAdvice.TROUBLE
-    assert polls.round.troubles == {"disk-full:2"}
+    assert polls.poll(problems=both).advice is RestartAdvice.PROBLEM
+    assert polls.round.problem_keys == {"disk-full:2"}
     assert polls.poll(problems=both[:1]).advice is RestartAdvice.STOP
     assert polls.poll().advice is RestartAdvice.STOP
-    assert polls.poll(problems=both[:1]).advice is RestartAdvice.TROUBLE, "it was well in between"
+    assert polls.poll(problems=both[:1]).advice is RestartAdvice.PROBLEM, "it was well in between"
 
 
 def test_rolling_restart_postpones_a_broker_that_is_not_safe_to_stop() -> None:
@@ -236,7 +236,7 @@ def test_rolling_restart_starts_with_the_node_the_user_chose_unless_it_is_the_ac
     requested_node: int | None, first: int
 ) -> None:
     polls = PolledRestart(*VOTERS, ONE, TWO, THREE)
-    polls.round = replace(polls.round, asked_about=requested_node)
+    polls.round = replace(polls.round, selected=requested_node)
     polls.poll()
     assert polls.next == first
 

@@ -47,8 +47,8 @@ def _no_recheck_delay(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(stop_check, "RECHECK_DELAY_S", 0)
 
 
-def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, tuple[int, ...]]]:
-    verdict = judgement.verdict_for(node)
+def blocks(assessment: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, tuple[int, ...]]]:
+    verdict = assessment.verdict_for(node)
     assert verdict is not None
     return [(reason.kind, reason.waits_for) for reason in verdict.blocks]
 

@@ -75,7 +75,7 @@ class ScriptedCluster:
 
     @property
     def event_groups(self) -> tuple[EventGroup, ...]:
-        return self.reducer.timeline.view.stories
+        return self.reducer.timeline.view.groups
 
     def lines(self) -> list[str]:
         """Return the events in short form: `isr-shrank a-0 (1, 2, 3) → (1, 3) ← broker-left 2`."""

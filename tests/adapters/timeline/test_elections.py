@@ -7,7 +7,7 @@ from math import inf
 
 import pytest
 
-from ktui.adapters.alerts.causes import problem_sightings
+from ktui.adapters.alerts.causes import problem_observations
 from ktui.adapters.alerts.tracker import RESOLVE_AFTER_S, SETTLE_S, AlertTracker
 from ktui.adapters.cluster.elections import LeaderCandidates
 from ktui.adapters.cluster.events import (
@@ -168,7 +168,7 @@ def test_unclean_election_alert_fires_promptly_and_resolves_after_a_fixed_time()
     def news_after(seconds: float) -> list[tuple[str, bool]]:
         cluster.wait(seconds)
         state = ClusterState(cluster.reducer.snapshot, problems=problems(cluster, watch))
-        alerts = book.update(problem_sightings(state, lambda _: {}), lambda *_: True, cluster.now)
+        alerts = book.update(problem_observations(state, lambda _: {}), lambda *_: True, cluster.now)
         return [(alert.key, alert.ends_at is None) for alert in alerts]
 
     for before, after, epoch in ((2, 3, 6), (3, 1, 8)):

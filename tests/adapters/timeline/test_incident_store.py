@@ -16,10 +16,10 @@ def test_timeline_drops_its_oldest_events_at_the_memory_limit_and_reports_how_ma
     view = scripted.reducer.timeline.view
     assert view.kept + view.dropped == len(scripted.entries) == 200
     assert 20 < view.kept < 60
-    last = view.stories[-1].entry(0)
+    last = view.groups[-1].entry(0)
     assert last.seq == 200
     assert view.since is not None
-    assert view.since <= view.stories[0].started_at
+    assert view.since <= view.groups[0].started_at
 
 
 def test_outage_that_exceeds_the_timeline_memory_limit_is_reduced_to_a_summary() -> None:
@@ -51,6 +51,6 @@ def test_event_group_without_a_known_cause_is_dropped_if_it_exceeds_the_memory_l
     scripted.apply(scripted.topics(topic("a", *(partition(index, 1) for index in range(4_000)))))
     scripted.wait(5)
     view = scripted.reducer.timeline.view
-    assert (view.stories, view.kept, view.dropped, len(scripted.entries)) == ((), 0, 4_000, 4_000)
+    assert (view.groups, view.kept, view.dropped, len(scripted.entries)) == ((), 0, 4_000, 4_000)
     scripted.apply(scripted.topics(large))
     assert counts(scripted.event_groups[0]) == {"leader-moved": 4_000}

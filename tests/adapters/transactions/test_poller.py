@@ -126,7 +126,7 @@ async def test_transaction_scan_raises_no_alert_if_describe_is_denied_on_a_topic
     scanner.fake.errors[ApiKey.LIST_OFFSETS] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
     await scanner.background()
     await scanner.background()
-    assert list(causes.partly_blind_sightings(scanner.state)) == []
+    assert list(causes.partly_blind_observations(scanner.state)) == []
     assert "not authorized" in scanner.latest.faults[0].reason
     assert not scanner.has_recovered("orders")
 
@@ -161,8 +161,8 @@ async def test_hanging_transaction_alert_resolves_only_after_a_scan_confirms_the
     scanner = Scanner()
     assert not scanner.has_recovered("orders")
     await scanner.background()
-    sightings = causes.problem_sightings(scanner.state, lambda _: {})
-    assert [s.subject for s in sightings if s.kind == "hanging-transaction"] == [OFFSETS, "orders"]
+    observations = causes.problem_observations(scanner.state, lambda _: {})
+    assert [s.subject for s in observations if s.kind == "hanging-transaction"] == [OFFSETS, "orders"]
 
     scanner.fake.errors[ApiKey.LIST_TRANSACTIONS] = (ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, None)
     await scanner.background()
@@ -175,7 +175,7 @@ async def test_hanging_transaction_alert_resolves_only_after_a_scan_confirms_the
         False,
     )
     await scanner.background()
-    assert [sighting.key for sighting in causes.partly_blind_sightings(scanner.state)] == [
+    assert [observation.key for observation in causes.partly_blind_observations(scanner.state)] == [
         "watcher-blind:transactions"
     ]
 

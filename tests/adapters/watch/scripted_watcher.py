@@ -45,7 +45,7 @@ class Pager(Receiver):
 class ScriptedSupervisor:
     def __init__(self, limits: ProblemLimits) -> None:
         self.limits = limits
-        self.picture = ClusterState()
+        self.state = ClusterState()
         self.unavailable_reason: str | None = None
         self.access_error = None
         self.hidden_topics: set[str] = set()
@@ -82,7 +82,7 @@ class ScriptedWatcher(ClusterWatcher):
             )
         )
         self.script = ScriptedSupervisor(ProblemLimits(ignore=tuple(ignore)) if ignore else NO_LIMITS)
-        self.sight = cast(Any, self.script)
+        self.supervisor = cast(Any, self.script)
         self._unavailable_at = -inf
 
     def __enter__(self) -> Self:
@@ -100,7 +100,7 @@ class ScriptedWatcher(ClusterWatcher):
             judge = ProblemDetector()
             judge.limits = self.script.limits
             shown = ClusterState(shown, problems=judge.check(shown, now=self.now))
-        self.script.picture = shown
+        self.script.state = shown
         before = len(self.news)
         for _ in range(0, seconds, 10):
             super().tick(self.now)

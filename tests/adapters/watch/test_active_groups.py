@@ -54,7 +54,7 @@ def test_a_restarted_watcher_knows_when_an_empty_group_last_had_members(memory: 
             name: GroupReport(GroupDescription(name, "Empty", (), ""), {}) for name in ("live", "abandoned")
         }
         store.take_groups(empty, at)
-    assert {name: (one.manned_at, one.assigned_topics) for name, one in store.view.details.items()} == {
+    assert {name: (one.last_member_at, one.assigned_topics) for name, one in store.view.details.items()} == {
         "live": (NOW, ("orders",)),
         "abandoned": (None, None),
     }

@@ -121,7 +121,7 @@ async def watching(target: ConnectionConfig, alerts: list[Alert]) -> AsyncIterat
     watcher = ClusterWatcher(
         WatchConfig("prod", lambda: target, (), lambda _: {}, lambda _: None, alerts.append)
     )
-    task = asyncio.create_task(watcher.sight.run())
+    task = asyncio.create_task(watcher.supervisor.run())
     try:
         yield watcher
     finally:
@@ -143,16 +143,16 @@ async def test_restarted_watcher_does_not_retry_rejected_credentials_or_resend_t
         target = ConnectionConfig(tuple(node.address for node in cluster.nodes), command_config=str(file))
         for start in range(4):
             async with watching(target, alerts) as watcher:
-                await until(lambda: watcher.sight.is_waiting and watcher.sight.access_error)
+                await until(lambda: watcher.supervisor.is_waiting and watcher.supervisor.access_error)
                 for seconds in (0, 10):
                     watcher.tick(time.time() + 20 * start + seconds)
         assert len(cluster.refused) == 1
         assert [(alert.key, alert.severity) for alert in alerts] == [("watcher-blind", "red")]
         assert "ktui will retry authentication later" in alerts[0].annotations["description"]
-        assert [one.state for one in read_health_history("prod").stretches] == [HealthState.BLIND]
+        assert [one.state for one in read_health_history("prod").periods] == [HealthState.BLIND]
         async with watching(target, alerts) as watcher:
-            watcher.sight.retry_now()
-            await until(lambda: len(cluster.refused) == 2 and watcher.sight.is_waiting)
+            watcher.supervisor.retry_now()
+            await until(lambda: len(cluster.refused) == 2 and watcher.supervisor.is_waiting)
             await asyncio.to_thread(file.write_text, PLAIN.replace("s3cret", "another"))
             await until(lambda: len(cluster.refused) == 3)
 
@@ -170,7 +170,7 @@ async def test_watcher_that_never_connected_reloads_a_corrected_properties_file(
     async with running(*cluster.nodes):
         target = ConnectionConfig((cluster.nodes[0].address,), command_config=str(file), timeout_s=1)
         async with watching(target, []) as watcher:
-            await watcher.sight.has_tried.wait()
+            await watcher.supervisor.has_tried.wait()
             await asyncio.to_thread(file.write_text, PLAIN)
             await until(lambda: cluster.refused)
     assert len(cluster.refused) == 1

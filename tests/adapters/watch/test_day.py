@@ -21,23 +21,23 @@ from ktui.adapters.watch.state_store import WatchStateStore
 
 
 def test_health_history_has_gaps_only_for_times_when_no_watcher_was_running() -> None:
-    day = HealthHistory().with_observation(0, HealthState.WELL).with_observation(30, HealthState.WELL)
+    day = HealthHistory().with_observation(0, HealthState.HEALTHY).with_observation(30, HealthState.HEALTHY)
     day = day.with_observation(40, HealthState.RED, "no-controller", "no active controller")
     day = day.with_observation(1_000, HealthState.RED, "no-controller")
-    assert day.stretches == (
-        HealthPeriod(0, 40, HealthState.WELL),
+    assert day.periods == (
+        HealthPeriod(0, 40, HealthState.HEALTHY),
         HealthPeriod(40, 40, HealthState.RED, "no-controller", "no active controller"),
         HealthPeriod(1_000, 1_000, HealthState.RED, "no-controller"),
     )
-    assert day.current(1_000 + MAX_GAP_S) == day.stretches[-1]
+    assert day.current(1_000 + MAX_GAP_S) == day.periods[-1]
     assert day.current(1_001 + MAX_GAP_S) is None
 
 
 def test_health_history_drops_periods_that_ended_more_than_a_day_ago() -> None:
     day = HealthHistory().with_observation(0, HealthState.BLIND)
     for now in range(60, 2 * int(DAY_S), 60):
-        day = day.with_observation(now, HealthState.WELL)
-    assert [(one.since, one.state) for one in day.stretches] == [(60, HealthState.WELL)]
+        day = day.with_observation(now, HealthState.HEALTHY)
+    assert [(one.since, one.state) for one in day.periods] == [(60, HealthState.HEALTHY)]
 
 
 @pytest.mark.parametrize("name", ["prod", "..", "a/b", "größe"])
@@ -81,9 +81,15 @@ def test_health_history_write_failure_is_reported_until_a_write_succeeds(tmp_pat
 
 
 def test_health_history_omits_brief_periods_of_partly_unknown_health() -> None:
-    day = HealthHistory().with_observation(0, HealthState.WELL).with_observation(30, HealthState.PARTLY_KNOWN)
-    assert day.with_observation(40, HealthState.WELL).stretches == (HealthPeriod(0, 40, HealthState.WELL),)
-    day = day.with_observation(100, HealthState.PARTLY_KNOWN).with_observation(130, HealthState.WELL)
-    assert [(one.since, one.state) for one in day.stretches] == [
-        (0, HealthState.WELL), (30, HealthState.PARTLY_KNOWN), (130, HealthState.WELL),
+    day = (
+        HealthHistory()
+        .with_observation(0, HealthState.HEALTHY)
+        .with_observation(30, HealthState.PARTLY_KNOWN)
+    )
+    assert day.with_observation(40, HealthState.HEALTHY).periods == (
+        HealthPeriod(0, 40, HealthState.HEALTHY),
+    )
+    day = day.with_observation(100, HealthState.PARTLY_KNOWN).with_observation(130, HealthState.HEALTHY)
+    assert [(one.since, one.state) for one in day.periods] == [
+        (0, HealthState.HEALTHY), (30, HealthState.PARTLY_KNOWN), (130, HealthState.HEALTHY),
     ]  # fmt: skip

@@ -16,7 +16,7 @@ from tests.tui.group_builders import READER, detail, listed, part, view
 
 
 def lagging(behind_s: float, stalled_s: float, *problems: Problem) -> ClusterState:
-    dipped = part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s, standing=Stall(stalled_s, None, True))
+    dipped = part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s, stall=Stall(stalled_s, None, True))
     return replace(with_problems(*problems), groups=view(listed("g"), details={"g": detail("g", dipped)}))
 
 
@@ -45,5 +45,5 @@ def test_allowance_can_only_raise_the_lag_that_holds_an_alert(
 def test_partition_without_an_owner_holds_an_alert_only_if_assignments_are_unknown(assigned, is_held) -> None:
     unowned = part(0, 5, 900, member=None, status=LagStatus.OK, behind_s=1800.0)
     group = detail("g", unowned, members=[replace(READER, assigned=assigned)])
-    group = replace(group, manned_at=group.read_at)
+    group = replace(group, last_member_at=group.read_at)
     assert is_still_lagging(ProblemKind.GROUP_BEHIND, group, ProblemLimits()) is is_held

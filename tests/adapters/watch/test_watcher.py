@@ -87,13 +87,16 @@ def test_ignoring_a_problem_resolves_its_alert_and_records_the_cluster_as_health
         news = watcher.show(UNDER_MIN_ISR, 120)
     assert rows(news) == ["resolved red under-min-isr:test-1"]
     assert news[0].annotations["summary"].endswith("(now ignored)")
-    assert [one.state for one in read_health_history("prod").stretches] == [HealthState.RED, HealthState.WELL]
+    assert [one.state for one in read_health_history("prod").periods] == [
+        HealthState.RED,
+        HealthState.HEALTHY,
+    ]
 
 
 def test_cluster_health_is_recorded_as_partly_unknown_while_the_controller_is_unknown() -> None:
     with ScriptedWatcher() as watcher:
         assert watcher.show(replace(small(), controller=None), 600) == []
-    assert [one.state for one in read_health_history("prod").stretches] == [HealthState.PARTLY_KNOWN]
+    assert [one.state for one in read_health_history("prod").periods] == [HealthState.PARTLY_KNOWN]
 
 
 def test_stuck_groups_beyond_the_first_fifty_share_one_summary_alert() -> None:
@@ -208,7 +211,7 @@ async def test_watcher_restores_alerts_and_health_history_saved_by_the_first_ktu
     directory = WatchStateStore("prod").directory
     pager = Pager()
     shutil.copytree(RELEASED_STATE, directory)
-    assert [one.key for one in read_health_history("prod").stretches] == [
+    assert [one.key for one in read_health_history("prod").periods] == [
         "under-min-isr:test-1",
         "broker-missing:3",
     ]

@@ -194,7 +194,7 @@ class UnhealthyGroups:
         self.fill(name, {0: 5, 1: 5})
         self.join(kind, name)
         self.wait_for(name, 10)
-        return ExpectedCause(name, LagCause.BROKER_TROUBLE, 1)
+        return ExpectedCause(name, LagCause.BROKER_PROBLEM, 1)
 
     def rebalancing(self, kind: Kind) -> ExpectedCause:
         name = self.topic(2)
@@ -280,7 +280,7 @@ MAKERS: Final[Mapping[LagCause, Callable[[UnhealthyGroups, Kind], ExpectedCause]
     LagCause.HOT_PARTITION: UnhealthyGroups.hot_partition,
     LagCause.TOO_SLOW: UnhealthyGroups.too_slow,
     LagCause.NO_MEMBERS: UnhealthyGroups.no_members,
-    LagCause.BROKER_TROUBLE: UnhealthyGroups.broker_trouble,
+    LagCause.BROKER_PROBLEM: UnhealthyGroups.broker_trouble,
     LagCause.REBALANCING: UnhealthyGroups.rebalancing,
     LagCause.RECORDS_LOST: UnhealthyGroups.records_lost,
     LagCause.BEYOND_END: UnhealthyGroups.beyond_end,

@@ -52,7 +52,7 @@ class FaultyCluster:
         self.epoch = 1
 
     @property
-    def picture(self) -> ClusterState:
+    def state(self) -> ClusterState:
         """Return the state that the console would receive."""
         reducer = self.scripted.reducer
         now = self.scripted.now

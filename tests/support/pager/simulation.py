@@ -113,15 +113,15 @@ class _Simulation:
         watcher = ClusterWatcher(config)
         poller.cycle_s = run.interval_s
         detector.limits = self._limits
-        watcher.sight = cast(Any, supervisor)
-        cluster = cast(Any, SimpleNamespace(groups=poller, pictures=supervisor))
+        watcher.supervisor = cast(Any, supervisor)
+        cluster = cast(Any, SimpleNamespace(groups=poller, publisher=supervisor))
         async with asyncio.TaskGroup() as group:
             tasks = [
                 group.create_task(work) for work in (watcher._run_companion_tasks(cluster), poller.run())
             ]
             while time.monotonic() < run.end:
                 problems = detector.check(snapshot := poller.snapshot(), groups, now=time.time())
-                supervisor.picture = self.state = ClusterState(snapshot, groups=groups, problems=problems)
+                supervisor.state = self.state = ClusterState(snapshot, groups=groups, problems=problems)
                 watcher.tick(time.time())
                 await asyncio.sleep(min(run.tick_s, run.end - time.monotonic() + 0.001))
             for task in tasks:

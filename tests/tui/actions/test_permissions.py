@@ -64,7 +64,9 @@ def test_every_cli_command_that_uses_a_cluster_has_documented_permissions() -> N
 
 @pytest.mark.parametrize("name", OPERATIONS_BY_NAME)
 def test_every_permission_required_by_an_operation_is_documented(name: str) -> None:
-    documented = {grant.text for use in OPERATIONS_BY_NAME[name].documented_changes for grant in use.rights}
+    documented = {
+        grant.text for use in OPERATIONS_BY_NAME[name].documented_changes for grant in use.permissions
+    }
     for need in OPERATIONS_BY_NAME[name].required_permissions(EXAMPLES[name].change):
         enough = [f"{right.operation} on {right.kind.resource_type}" for right in need.any_of]
         assert ", or ".join(enough) in documented
@@ -74,7 +76,7 @@ def test_every_permission_named_in_the_code_is_in_the_permission_registry() -> N
     known = {
         grant.text for use in READ_ACCESS for grant in (*use.needs, *((use.instead,) if use.instead else ()))
     }
-    known |= {grant.text.partition(",")[0] for use in documented_changes() for grant in use.rights}
+    known |= {grant.text.partition(",")[0] for use in documented_changes() for grant in use.permissions}
     for path in (ROOT / "adapters").rglob("*.py"):
         for right in NEEDED.findall(path.read_text()):
             operation, _, kind = right.replace("the ", "").partition(" on ")
@@ -89,7 +91,9 @@ def count_entries(*, with_changes: bool) -> int:
 def test_the_help_lists_every_feature_that_needs_a_permission() -> None:
     lines = ["".join(run.text for run in line) for line in permissions_lines()]
     seen = sum(bool(use.needs) for use in READ_ACCESS)
-    assert count_entries(with_changes=True) == seen + sum(bool(use.rights) for use in documented_changes())
+    assert count_entries(with_changes=True) == seen + sum(
+        bool(use.permissions) for use in documented_changes()
+    )
     assert max(map(len, lines)) <= WIDTH
     assert any(DESCRIBE_CLUSTER.text in line for line in lines)
     assert count_entries(with_changes=False) == seen

@@ -32,7 +32,7 @@ async def test_only_the_latest_notification_is_shown_after_several_commands_are_
 async def test_key_press_does_not_dismiss_the_notification_that_an_operation_failed() -> None:
     async with console(small()) as ui:
         ui.app.notify("It was not deleted.", severity="error", timeout=60)
-        ui.app.say("Copied.")
+        ui.app.show_notification("Copied.")
         await ui.settle()
         for standing in ui.app._notifications:
             standing.raised_at -= MIN_DISPLAY_S

@@ -22,8 +22,8 @@ async def test_response_times_redraw_only_their_screens_and_rates_redraw_all(
         await ui.move(busy())
         monkeypatch.setattr(ui.app.pages.view, "tick", tick := Mock())
         ui.feed.publish(latency=LatencySnapshot())
-        await ui.until(lambda: ui.app.state.cluster_state is ui.feed.picture)
+        await ui.until(lambda: ui.app.state.cluster_state is ui.feed.state)
         assert tick.call_count == redraws
         ui.feed.publish(latency=LatencySnapshot(), rates=busy(2))
-        await ui.until(lambda: ui.app.state.cluster_state is ui.feed.picture)
+        await ui.until(lambda: ui.app.state.cluster_state is ui.feed.state)
         assert tick.call_count == redraws + 1

@@ -110,7 +110,7 @@ async def test_only_enforced_safeguards_refuse_a_change(profiles, options, guard
     EXAMPLES["delete-topic"].prepare(admin := FakeAdmin())
     executor = executor_for(admin, target_with(*profiles, **options), tmp_path)
     plan = await executor.plan(DeleteTopic("orders"))
-    assert all(re.search(r"[Pp]rofile p\d.*connect with a profile", one.sentence) for one in plan.refusals)
+    assert all(re.search(r"[Pp]rofile p\d.*connect with a profile", one.message) for one in plan.refusals)
     assert [refusal.guard for refusal in plan.refusals] == guards
     with pytest.raises(GuardError) if guards else nullcontext():
         await executor.apply(replace(plan, refusals=()), typed="orders")

@@ -66,7 +66,7 @@ def test_hung_or_unreachable_clusters_do_not_block_the_rest_of_the_cluster_list(
             profile("out", untouched.address, "all_clusters = false"),
             profile("well", server.address),
         )
-        wait_for_summary(known, "well", lambda glance: glance.is_answering)
+        wait_for_summary(known, "well", lambda glance: glance.is_responding)
         assert (
             "refused"
             in wait_for_summary(known, "dead", lambda glance: glance.health is ClusterHealth.SILENT).reason
@@ -88,15 +88,15 @@ def test_cluster_list_keeps_the_last_known_brokers_of_a_cluster_that_stops_respo
 ) -> None:
     with Foreign() as server:
         known = make_known_clusters(profile("a", server.address))
-        wait_for_summary(known, "a", lambda glance: glance.is_answering)
+        wait_for_summary(known, "a", lambda glance: glance.is_responding)
         for connection in server._stranger._held:
             with suppress(OSError):
                 connection.shutdown(socket.SHUT_RDWR)
     known.by_name["a"].refresh(with_login=False)
     gone = wait_for_summary(
-        known, "a", lambda glance: len(glance.day.stretches) > 1 and glance.health is ClusterHealth.SILENT
+        known, "a", lambda glance: len(glance.day.periods) > 1 and glance.health is ClusterHealth.SILENT
     )
-    assert (gone.is_answering, gone.worst, len(gone.picture.snapshot.brokers)) == (False, None, 3)
+    assert (gone.is_responding, gone.worst, len(gone.state.snapshot.brokers)) == (False, None, 3)
 
 
 def test_write_protection_is_restored_when_the_user_returns_to_the_cluster_list(
@@ -144,8 +144,8 @@ def test_health_history_keeps_recording_an_outage_while_the_cluster_is_unreachab
 ) -> None:
     monkeypatch.setattr("ktui.tui.clusters.watched.SAVE_INTERVAL_S", 0.01)
     known = make_known_clusters(profile("a", closed_port()))
-    first = wait_for_summary(known, "a", lambda glance: bool(glance.day.stretches)).day.stretches[0]
-    wait_for_summary(known, "a", lambda glance: glance.day.stretches[0].until > first.until + 0.3)
+    first = wait_for_summary(known, "a", lambda glance: bool(glance.day.periods)).day.periods[0]
+    wait_for_summary(known, "a", lambda glance: glance.day.periods[0].until > first.until + 0.3)
 
 
 def test_read_only_flag_applies_even_if_the_profile_allows_writes(
@@ -200,7 +200,7 @@ async def test_cluster_list_retries_rejected_credentials_only_when_the_user_asks
                 wait_for_summary,
                 known,
                 "a",
-                lambda one: one.trouble == "authentication failed" and cluster.feed is None,
+                lambda one: one.failure_label == "authentication failed" and cluster.feed is None,
             )
             assert (glance.health, len(brokers.refused)) == (ClusterHealth.SILENT, tries)
             cluster.refresh(with_login=False)
@@ -217,7 +217,7 @@ def test_refresh_resets_the_kafka_connect_login_backoff_only_for_the_refreshed_c
     own, other = (login_gate_for(known.config.profile(name).connect[0]).tries for name in "ab")
     for tries in (own, other):
         tries.restore(3, float("inf"))
-    wait_for_summary(known, "a", lambda glance: bool(glance.day.stretches))
+    wait_for_summary(known, "a", lambda glance: bool(glance.day.periods))
     known.by_name["a"].refresh(with_login=True)
     wait_until(lambda: own.wait_s == 0, PATIENCE_S, "its own login may be tried")
     assert other.wait_s == float("inf")
@@ -240,7 +240,9 @@ def test_recovered_cluster_is_shown_as_not_responding_until_its_new_state_arrive
     poll = SimpleNamespace(last_error=lambda: None)
     feed = ScriptedFeed(cluster=SimpleNamespace(target=ConnectionConfig(), poll=poll))
     outage = replace(small(), faults=(ReadFailure(*NO_BROKER, "timed out", NOW, blocks=True),))
-    summary = ClusterSummary("a", ClusterHealth.SILENT, picture=ClusterState(outage), trouble=NOT_RESPONDING)
+    summary = ClusterSummary(
+        "a", ClusterHealth.SILENT, state=ClusterState(outage), failure_label=NOT_RESPONDING
+    )
 
     assert _evaluate_health(summary, feed) == summary
-    assert _evaluate_health(replace(summary, picture=ClusterState(small())), feed).is_answering
+    assert _evaluate_health(replace(summary, state=ClusterState(small())), feed).is_responding

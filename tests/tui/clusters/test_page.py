@@ -65,13 +65,13 @@ def day(*stretches: tuple[float, float, HealthState], key: str | None = None) ->
 
 def responding(name: str, *problems: Problem, not_known: tuple[str, ...] = ()) -> ClusterSummary:
     view = ProblemsSnapshot(problems, not_known)
-    return ClusterSummary(name, health_from_problems(view), problems=view, is_answering=True)
+    return ClusterSummary(name, health_from_problems(view), problems=view, is_responding=True)
 
 
 def silent(name: str) -> ClusterSummary:
-    seen = day((2, 1, HealthState.WELL), (1, 0, HealthState.BLIND))
+    seen = day((2, 1, HealthState.HEALTHY), (1, 0, HealthState.BLIND))
     return ClusterSummary(
-        name, ClusterHealth.SILENT, trouble="not responding", reason="h:1: refused", day=seen
+        name, ClusterHealth.SILENT, failure_label="not responding", reason="h:1: refused", day=seen
     )
 
 
@@ -141,8 +141,8 @@ def test_cluster_list_escapes_control_characters_in_names_and_reasons() -> None:
 
 
 def test_health_history_bar_shows_the_worst_state_of_each_hour_and_dots_for_no_data() -> None:
-    watcher = day((20, 10, HealthState.WELL), (10, 9.9, HealthState.RED), (9.9, 6, HealthState.WELL))
-    glance = replace(responding("a", MISSING), watcher=watcher, day=day((2, 0, HealthState.WELL)))
+    watcher = day((20, 10, HealthState.HEALTHY), (10, 9.9, HealthState.RED), (9.9, 6, HealthState.HEALTHY))
+    glance = replace(responding("a", MISSING), watcher=watcher, day=day((2, 0, HealthState.HEALTHY)))
     bar = day_bar(glance, NOW, 24)
     assert (plain(bar), cell_width(bar)) == ("···╌─────────━───╌···╌─━", 24)
     assert hour_labels(UTC, NOW, 72).split() == [
@@ -160,60 +160,62 @@ def test_health_history_bar_is_dashed_for_hours_with_incomplete_data() -> None:
     def bar(own: HealthHistory, watcher: HealthHistory) -> str:
         return plain(day_bar(replace(responding("a"), day=own, watcher=watcher), NOW, 24))[-4:]
 
-    partly = day((3.5, 2.4, HealthState.WELL), (2.4, 0, HealthState.PARTLY_KNOWN))
+    partly = day((3.5, 2.4, HealthState.HEALTHY), (2.4, 0, HealthState.PARTLY_KNOWN))
     assert bar(partly, HealthHistory()) == "─╌╌╌"
-    assert bar(partly, day((2.4, 0, HealthState.WELL))) == "────", "the watcher saw all of it"
-    half = day((0.25, 0, HealthState.WELL))
+    assert bar(partly, day((2.4, 0, HealthState.HEALTHY))) == "────", "the watcher saw all of it"
+    half = day((0.25, 0, HealthState.HEALTHY))
     assert bar(half, half) == "···╌", "two who saw the same half did not see the whole"
     assert HISTORY_STATES[responding("a", not_known=("groups",)).health] is HealthState.PARTLY_KNOWN
 
 
 def test_cluster_list_uses_ktui_watch_history_to_show_how_long_a_health_state_has_lasted() -> None:
-    own = replace(responding("a"), day=day((0.5, 0, HealthState.WELL)))
+    own = replace(responding("a"), day=day((0.5, 0, HealthState.HEALTHY)))
     assert status_text(own) == "healthy for 30m+"
     assert (
         status_text(
-            merge_watcher_history(own, day((500, 456, HealthState.RED), (456, 0, HealthState.WELL)), NOW)
+            merge_watcher_history(own, day((500, 456, HealthState.RED), (456, 0, HealthState.HEALTHY)), NOW)
         )
         == "healthy for 19d"
     )
     assert (
-        status_text(merge_watcher_history(own, day((456, 5, HealthState.WELL)), NOW)) == "healthy for 30m+"
+        status_text(merge_watcher_history(own, day((456, 5, HealthState.HEALTHY)), NOW)) == "healthy for 30m+"
     )  # The watcher has stopped.
     seen_late = responding("a", replace(MISSING, since=NOW - 5, is_at_least=True))
     assert status_text(seen_late) == "broker 4 is down"
-    for before in ((2.001, 2, HealthState.WELL), (9, 2, HealthState.RED), (9, 2, HealthState.BLIND)):
+    for before in ((2.001, 2, HealthState.HEALTHY), (9, 2, HealthState.RED), (9, 2, HealthState.BLIND)):
         may_be_older = day(before, (2, 0, HealthState.AMBER), key=MISSING.key)
         assert status_text(merge_watcher_history(seen_late, may_be_older, NOW)) == "broker 4 is down (2h+)"
-    watcher = day((9, 2, HealthState.WELL), (2, 0, HealthState.AMBER), key=MISSING.key)
+    watcher = day((9, 2, HealthState.HEALTHY), (2, 0, HealthState.AMBER), key=MISSING.key)
     assert status_text(merge_watcher_history(seen_late, watcher, NOW)) == "broker 4 is down (2h)"
 
 
 def test_healthy_duration_counts_from_the_last_problem_even_if_ktui_watch_missed_it() -> None:
-    own = replace(responding("a"), day=day((3, 2, HealthState.AMBER), (2, 0, HealthState.WELL)))
-    assert status_text(merge_watcher_history(own, day((456, 0, HealthState.WELL)), NOW)) == "healthy for 2h"
+    own = replace(responding("a"), day=day((3, 2, HealthState.AMBER), (2, 0, HealthState.HEALTHY)))
+    assert (
+        status_text(merge_watcher_history(own, day((456, 0, HealthState.HEALTHY)), NOW)) == "healthy for 2h"
+    )
 
 
 def test_cluster_list_shows_problems_found_by_ktui_watch_until_its_own_checks_complete() -> None:
     watcher = day((1, 0, HealthState.RED), key=STUCK.key)
-    early, late = (replace(responding("a"), day=day((hours, 0, HealthState.WELL))) for hours in (0.01, 1))
-    locked_out = ClusterSummary("a", ClusterHealth.NEEDS_LOGIN, trouble=NEEDS_LOGIN)
+    early, late = (replace(responding("a"), day=day((hours, 0, HealthState.HEALTHY))) for hours in (0.01, 1))
+    locked_out = ClusterSummary("a", ClusterHealth.NEEDS_LOGIN, failure_label=NEEDS_LOGIN)
     healths = [
         merge_watcher_history(one, watcher, NOW).health for one in (early, locked_out, late, silent("a"))
     ]
-    assert healths == [ClusterHealth.RED, ClusterHealth.RED, ClusterHealth.WELL, ClusterHealth.SILENT]
+    assert healths == [ClusterHealth.RED, ClusterHealth.RED, ClusterHealth.HEALTHY, ClusterHealth.SILENT]
     assert (
         status_detail(merge_watcher_history(locked_out, watcher, NOW))
         == "reported by ktui watch; press enter to log in"
     )
     assert (
         merge_watcher_history(early, day((1, 0, HealthState.RED), key=MISSING.key), NOW).health
-        is ClusterHealth.WELL
+        is ClusterHealth.HEALTHY
     )
 
 
 def test_reconnected_cluster_is_shown_as_critical_if_the_watch_command_reports_a_stuck_group() -> None:
-    back = replace(responding("a"), day=day((1, 0.01, HealthState.BLIND), (0.01, 0, HealthState.WELL)))
+    back = replace(responding("a"), day=day((1, 0.01, HealthState.BLIND), (0.01, 0, HealthState.HEALTHY)))
     assert (
         merge_watcher_history(back, day((1, 0, HealthState.RED), key=STUCK.key), NOW).health
         is ClusterHealth.RED

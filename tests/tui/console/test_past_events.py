@@ -196,7 +196,7 @@ def test_hint_is_dropped_if_an_earlier_run_saved_a_later_leader_move() -> None:
     entry = TimelineEntry(EventKind.LEADER_EPOCH_CHANGED, Stamp(SourceName.POLL, NOW - 3000), 2)
     incidents.add(entry, entry.kind)
     hint = replace(
-        QUIET, source=PastSource.LEADER_EPOCHS, sampled=1, groups=incidents.store.snapshot().stories
+        QUIET, source=PastSource.LEADER_EPOCHS, sampled=1, groups=incidents.store.snapshot().groups
     )
     assert join_past((), (), hint).added
     assert not join_past(outage().groups, [(NOW - 900, NOW - 100)], hint).added

@@ -47,7 +47,7 @@ def run_that_created(name, started_at, saved_at, *, created_at=None, has_ended=T
     scripted = cluster(started_at)
     scripted.now = created_at or started_at + 1
     scripted.apply(scripted.topics(topic(name)))
-    return Run(started_at, saved_at, has_ended, scripted.reducer.timeline.view.stories)
+    return Run(started_at, saved_at, has_ended, scripted.reducer.timeline.view.groups)
 
 
 def summary(groups):
@@ -164,7 +164,7 @@ async def test_quorum_leader_history_ignores_a_leader_change_saved_by_an_earlier
         Run(NOW, NOW + 9, True, (group,))
     )
     async with started(HOUR) as running:
-        assert len(running.app.state.timeline.stories) == 2
+        assert len(running.app.state.timeline.groups) == 2
         await running.press("9")
         await running.pass_time(1)
         assert running.app.pages.view._history_panel.display
@@ -234,7 +234,7 @@ def test_saved_events_are_restored_in_chronological_order():
     scripted.apply(scripted.topics(topic("between")))
     scripted.wait(60)
     scripted.apply(scripted.brokers(1, 2, 3))
-    run = decode_run(encode_run(Run(NOW, NOW + 200, True, scripted.reducer.timeline.view.stories)))
+    run = decode_run(encode_run(Run(NOW, NOW + 200, True, scripted.reducer.timeline.view.groups)))
     restored = with_history(cluster(NOW + 200).reducer.timeline.view, join_runs([run], NOW + 200))
     kinds = [group.entry(0).kind for group in with_milestones(restored)]
     assert kinds == [EventKind.BROKER_LEFT, EventKind.TOPIC_CREATED, EventKind.BROKER_JOINED]
@@ -260,7 +260,7 @@ def test_console_saves_only_the_newest_events_if_there_are_more_than_the_limit()
     for number in range(MAX_GROUPS + 5):
         scripted.wait(60)
         scripted.apply(scripted.topics(topic(f"t{number}")))
-    run = decode_run(encode_run(Run(NOW, scripted.now, True, scripted.reducer.timeline.view.stories)))
+    run = decode_run(encode_run(Run(NOW, scripted.now, True, scripted.reducer.timeline.view.groups)))
     assert summary(run.groups) == [f"t{number}" for number in range(5, MAX_GROUPS + 5)]
 
 
@@ -291,7 +291,7 @@ async def test_recreated_cluster_with_the_same_id_does_not_inherit_events():
         pass
     for snapshot, is_listed in ((new, False), (old, True)):
         async with started(HOUR, snapshot=snapshot) as running:
-            assert bool(running.app.state.timeline.stories) is is_listed
+            assert bool(running.app.state.timeline.groups) is is_listed
 
 
 @pytest.mark.parametrize(

@@ -28,7 +28,7 @@ def test_config_help_shows_the_current_value_with_its_type_and_documentation() -
     )
     assert config_help_text("retention.bytes", KNOWN) == "retention.bytes is (none) (default)."
     assert config_help_text("num.threads", KNOWN) == "num.threads is 1 (default), an int. How many."
-    assert config_help_text("num.threads", KNOWN, tells_value=False) == "num.threads is an int. How many."
+    assert config_help_text("num.threads", KNOWN, includes_value=False) == "num.threads is an int. How many."
     assert config_help_text("a.password", KNOWN) == "a.password is *** (static), a password. Secret."
 
 

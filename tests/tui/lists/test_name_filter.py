@@ -57,7 +57,7 @@ def test_invalid_filter_regex_reports_an_error_and_matches_nothing(text: str) ->
 def test_filter_regex_with_catastrophic_backtracking_is_reported_as_too_slow(text: str) -> None:
     endless = NameFilter(text)
     assert not endless.matches("customer_profile_updates_" + "e" * 200)
-    assert plain(endless.remark).startswith("this regular expression is too slow")
+    assert plain(endless.note).startswith("this regular expression is too slow")
     assert not endless.matches("orders")
 
 
@@ -87,9 +87,9 @@ def test_no_match_message_suggests_the_tilde_prefix_if_the_filter_looks_like_a_r
 
 
 def test_list_title_shows_the_filter_text_or_an_error_if_the_regex_is_invalid() -> None:
-    assert plain(NameFilter("pay").remark) == "/pay"
-    assert plain(NameFilter("~(").remark).startswith("invalid regular expression")
-    assert NameFilter("").remark == ()
+    assert plain(NameFilter("pay").note) == "/pay"
+    assert plain(NameFilter("~(").note).startswith("invalid regular expression")
+    assert NameFilter("").note == ()
 
 
 def test_typing_the_regex_filter_prefix_imports_the_regex_module_in_the_background() -> None:

@@ -143,7 +143,7 @@ def test_replicas_are_suggested_only_while_enough_brokers_and_a_controller_are_u
     one_down = replace(healthy, brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
     snapshots = (healthy, one_down, replace(healthy, has_no_controller=True))
     steps = [problems(snapshot)["one-copy:audit"].next for snapshot in snapshots]
-    assert steps == [SuggestedAction.REASSIGN, SuggestedAction.LOOK, SuggestedAction.LOOK]
+    assert steps == [SuggestedAction.REASSIGN, SuggestedAction.INVESTIGATE, SuggestedAction.INVESTIGATE]
 
 
 @pytest.mark.parametrize(("isr", "step"), [((1, 2), SuggestedAction.ELECT), ((2,), SuggestedAction.WAIT)])

@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.cluster.events import (
     ControllerChanged,
-    ControllersAsked,
+    ControllersProbed,
     SettingsChanged,
     SourceName,
     SourceState,
@@ -78,7 +78,7 @@ def without_quorum(*brokers: int | Broker, voters: tuple[int, ...] = (101, 102, 
     scripted = cluster(*brokers)
     probes = tuple(ControllerProbe(voter, "host:9093", voter == voters[0], START) for voter in voters)
     lost = ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True)
-    scripted.apply(lost, ControllersAsked(scripted.stamp(), probes))
+    scripted.apply(lost, ControllersProbed(scripted.stamp(), probes))
     return scripted.reducer.snapshot
 
 
@@ -269,7 +269,7 @@ def test_advice_is_to_check_dedicated_controllers_first_if_every_node_is_down(
     scripted.apply(
         SourceState(scripted.stamp(), *NO_BROKER, "refused", blocks=True),
         ControllerChanged(scripted.stamp(), None, "no broker or controller is responding"),
-        ControllersAsked(
+        ControllersProbed(
             scripted.stamp(), tuple(ControllerProbe(voter, "host:9093", False) for voter in voters)
         ),
     )
@@ -285,14 +285,14 @@ def test_snoozing_a_broker_outage_does_not_change_the_recommended_restart_order(
 ) -> None:
     snapshot = cluster(1).reducer.snapshot
     stale, newer = (problems(snapshot).by_key[f"broker-missing:{broker}"] for broker in (2, 3))
-    among = [stale] if is_ignored else [stale, replace(newer, is_put_off=True)]
+    among = [stale] if is_ignored else [stale, replace(newer, is_snoozed=True)]
     assert text(next_step_line(stale, snapshot, str, 120, among)) == "Next: start broker 3, then broker 2"
 
 
 def test_advice_is_to_start_zookeeper_first_even_if_its_outage_is_snoozed() -> None:
     snapshot = without_zookeeper(1, 2)
     zookeeper, broker = problems(snapshot).counted_problems
-    among = [broker, replace(zookeeper, is_put_off=True)]
+    among = [broker, replace(zookeeper, is_snoozed=True)]
     assert "start ZooKeeper, then broker 3" in text(next_step_line(broker, snapshot, str, 120, among))
 
 
@@ -318,7 +318,7 @@ def test_combined_node_is_shown_as_a_caught_up_voter_while_its_broker_is_still_s
 def test_advice_is_to_check_a_fenced_broker_with_newer_data_before_starting_a_stale_broker() -> None:
     snapshot = cluster(1).reducer.snapshot
     stale, newer = (problems(snapshot).by_key[f"broker-missing:{broker}"] for broker in (2, 3))
-    among = [stale, replace(newer, kind=ProblemKind.BROKER_FENCED, next=SuggestedAction.LOOK)]
+    among = [stale, replace(newer, kind=ProblemKind.BROKER_FENCED, next=SuggestedAction.INVESTIGATE)]
     assert (
         text(next_step_line(stale, snapshot, str, 120, among)) == "Next: check broker 3, then start broker 2"
     )

@@ -78,7 +78,7 @@ def test_the_terminal_theme_uses_only_named_ansi_colours() -> None:
 @pytest.mark.parametrize("theme", OWN_THEMES)
 async def test_error_warning_and_success_text_use_the_colours_of_the_active_theme(theme: str) -> None:
     made = variables(theme)
-    async with console(without_broker_2(small()), look=ConsoleAppearance(theme)) as shown:
+    async with console(without_broker_2(small()), appearance=ConsoleAppearance(theme)) as shown:
         styles = shown.app.header._tones
         for tone, variable in (("bad", "text-error"), ("warn", "text-warning"), ("good", "text-success")):
             drawn = styles[tone].color  # type: ignore[index]
@@ -171,7 +171,7 @@ async def test_theme_chosen_in_the_console_is_remembered_unless_the_config_file_
     assert resolve_appearance(Config()).theme == "nord"
     configured = resolve_appearance(Config(theme="ktui-light"))
     assert configured.theme == "ktui-light"
-    async with console(small(), look=configured) as shown:
+    async with console(small(), appearance=configured) as shown:
         shown.app.switch_theme("terminal")
         await shown.until(lambda: "To keep it" in shown.text)
     assert resolve_appearance(Config()).theme == "nord"

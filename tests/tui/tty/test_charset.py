@@ -72,7 +72,7 @@ def test_each_sparkline_height_maps_to_a_different_ascii_character() -> None:
 
 async def test_screens_contain_only_ascii_in_ascii_mode() -> None:
     appearance = ConsoleAppearance(charset=Charset.ASCII_SIGNS)
-    async with console(without_broker_2(small()), size=(120, 40), look=appearance) as shown:
+    async with console(without_broker_2(small()), size=(120, 40), appearance=appearance) as shown:
         await shown.move(busy())
         for key in (*"123", "enter", *"4579", "question_mark", "escape", "c", "ctrl+p"):
             await shown.press(key)
@@ -100,7 +100,7 @@ async def test_non_ascii_letters_are_displayed_even_if_unicode_symbols_are_disab
     names = ("zahlungen-für-größe", "注文", "a→b")
     snapshot = kraft([topic(name) for name in names])
     async with console(
-        snapshot, size=(120, 24), look=ConsoleAppearance(charset=Charset.ASCII_SIGNS)
+        snapshot, size=(120, 24), appearance=ConsoleAppearance(charset=Charset.ASCII_SIGNS)
     ) as shown:
         await shown.press("3")
         assert "zahlungen-für-größe" in shown.text
@@ -110,7 +110,9 @@ async def test_non_ascii_letters_are_displayed_even_if_unicode_symbols_are_disab
 
 async def test_non_ascii_topic_names_are_escaped_on_a_terminal_without_utf8() -> None:
     snapshot = kraft([topic("größe"), topic("注文")])
-    async with console(snapshot, size=(120, 24), look=ConsoleAppearance(charset=Charset.ASCII)) as shown:
+    async with console(
+        snapshot, size=(120, 24), appearance=ConsoleAppearance(charset=Charset.ASCII)
+    ) as shown:
         await shown.press("3")
         assert "gr\\xf6\\xdfe" in shown.text
         assert "\\u6ce8\\u6587" in shown.text

@@ -263,7 +263,7 @@ async def filled_console(
         async with console(
             size=size, cluster=_cluster(directory, naming), schema_registry=registry.url
         ) as ui:
-            ui.feed.cluster.pictures = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
+            ui.feed.cluster.publisher = SimpleNamespace(snapshot=lambda: ui.feed.state.snapshot)
             _publish_state(ui, naming)
             await ui.settle()
             yield ui

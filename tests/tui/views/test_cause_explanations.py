@@ -76,7 +76,7 @@ HANGING = OpenTransaction(
         (LagCause.NO_MEMBERS, NoMembersEvidence(1), "1 record is waiting."),
         (LagCause.NO_MEMBERS, NoMembersEvidence(2, has_others=True),
          "No member is assigned to this topic, and 2 records are waiting."),
-        (LagCause.BROKER_TROUBLE, BrokerEvidence(3, "connection refused"), "Broker 3: connection refused."),
+        (LagCause.BROKER_PROBLEM, BrokerEvidence(3, "connection refused"), "Broker 3: connection refused."),
         (LagCause.REBALANCING, RebalanceEvidence("Reconciling", 20.0, 2), "Reconciling for at least 20s"),
         (LagCause.REBALANCING, RebalanceEvidence("Reconciling", 20.0, 2, NOW - 300), "the last commit was 5m ago"),
         (LagCause.RECORDS_LOST, LostRecordsEvidence(1), "1 record was deleted before"),

@@ -30,7 +30,7 @@ from tests.tui.group_builders import detail, listed, view
 from tests.tui.group_builders import part as lagging
 from tests.tui.harness import Console, console
 
-CLUSTER = SimpleNamespace(pool=None, pictures=SimpleNamespace(snapshot=None))
+CLUSTER = SimpleNamespace(pool=None, publisher=SimpleNamespace(snapshot=None))
 STUCK = group(part(1, end=50, committed=7, unread=unread(7, 60), seen_from=NOW - 60))
 
 
@@ -92,7 +92,7 @@ async def test_lag_diagnosis_can_be_opened_from_the_overview_during_a_broker_out
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     late = detail("billing", lagging(0, 5, 900, status=LagStatus.WARNING, behind_s=900.0))
-    late = replace(late, manned_at=late.read_at)
+    late = replace(late, last_member_at=late.read_at)
     async with console(small(), cluster=CLUSTER) as ui:
         ui.feed.publish(without_broker_2(small()), groups=view(listed("billing"), details={"billing": late}))
         await ui.until(lambda: "Broker 2 down" in ui.text and "falling behind" in ui.text)
@@ -152,7 +152,7 @@ async def test_enter_opens_the_events_screen_if_the_diagnosed_lag_cause_is_a_bro
     responses: list[GroupFacts | AdapterError],
 ) -> None:
     trouble = BrokerIssue(3, "connection refused", NOW - 9, ("orders", 1))
-    responses[:] = [group(part(1, end=5, committed=5), troubles=(trouble,))]
+    responses[:] = [group(part(1, end=5, committed=5), broker_issues=(trouble,))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "Broker 3: connection refused." in ui.text)

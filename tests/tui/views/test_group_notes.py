@@ -74,9 +74,7 @@ def test_group_at_the_log_start_gets_no_retention_warning_if_retention_is_unlimi
 
 def test_consumer_with_an_overdue_commit_is_shown_as_lagging_rather_than_catching_up() -> None:
     def status(stall: Stall) -> str:
-        return status_cell(
-            part(0, 90, 100, status=LagStatus.OK, trend=-0.5, behind_s=40.0, standing=stall)
-        ).text
+        return status_cell(part(0, 90, 100, status=LagStatus.OK, trend=-0.5, behind_s=40.0, stall=stall)).text
 
     assert (status(Stall(40.0, 5.0)), status(Stall(40.0, 60.0))) == ("lagging", "catching up")
 

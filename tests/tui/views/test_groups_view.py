@@ -205,7 +205,7 @@ async def test_groups_tab_lists_the_consumers_of_a_topic() -> None:
         assert "[groups]" in ui.text
         assert ui.feed.wanted_groups.topic == "orders"
         assert "Checking consumer groups" in ui.text
-        await publish_groups(ui, view(readers=topic_consumers("billing", is_complete=False, asked=1)))
+        await publish_groups(ui, view(readers=topic_consumers("billing", is_complete=False, checked=1)))
         assert "1 of 3 groups checked" in ui.text
         assert ui.line_with("billing").split() == [
             "billing", "catching", "up", "40s", "100", "-2.0/s", "2",

@@ -44,6 +44,6 @@ async def test_response_time_column_fits_on_a_narrow_screen_without_displacing_o
 async def test_broker_is_no_longer_reported_as_slow_once_it_is_down() -> None:
     async with console(small()) as ui:
         ui.feed.publish(latency=LATENCY)
-        assert shell_step(ui.feed.picture.problems.by_key["slow-broker:2"]) == "ktui broker why 2"
+        assert shell_step(ui.feed.state.problems.by_key["slow-broker:2"]) == "ktui broker why 2"
         ui.feed.publish(without_broker_2(small()))
-        assert "slow-broker:2" not in ui.feed.picture.problems.by_key
+        assert "slow-broker:2" not in ui.feed.state.problems.by_key

@@ -33,7 +33,7 @@ from tests.tui.mirror_report import MIRROR_REPORT
 from tests.tui.views.replay_console import replay
 
 CLUSTER = SimpleNamespace(
-    pool=None, target=ConnectionConfig(name="standby"), pictures=SimpleNamespace(snapshot=small)
+    pool=None, target=ConnectionConfig(name="standby"), publisher=SimpleNamespace(snapshot=small)
 )
 
 

@@ -54,10 +54,10 @@ async def test_seek_command_in_a_live_console_opens_the_clusters_recording_at_th
         state = running.app.state
         directory = cluster_directory(tmp_path / "recorded", state.settings.name)
         cluster = incident(directory, store=RecordingDirectory(directory, RecordingRetention()))
-        await running.publish(replace(cluster.picture.snapshot, cluster_id="another"))
+        await running.publish(replace(cluster.state.snapshot, cluster_id="another"))
         await command(running, "earlier")
         await shows(running, "made-up", "another", "anyway")
-        await running.publish(cluster.picture.snapshot)
+        await running.publish(cluster.state.snapshot)
         await command(running, "earlier never")
         await shows(running, "is not a valid time")
         await running.press("7")
@@ -66,7 +66,7 @@ async def test_seek_command_in_a_live_console_opens_the_clusters_recording_at_th
         await command(running, "seek 2023-11-14T22:14:05Z")
         await running.until(lambda: running.app.wants_another_cluster)
     assert state.wanted_past is not None
-    assert (state.wanted_past.player.at, state.wanted_past.remark) == (BEGAN + 45, "")
+    assert (state.wanted_past.player.at, state.wanted_past.note) == (BEGAN + 45, "")
 
 
 async def test_leaving_a_replay_returns_to_the_live_console(tmp_path: Path) -> None:

@@ -23,7 +23,7 @@ from tests.tui.builders import small, topic
 from tests.tui.harness import Console, console
 from tests.tui.views.review_stubs import REVIEW, Reviewer
 
-CLUSTER = SimpleNamespace(pool=None, target=ConnectionConfig(), pictures=SimpleNamespace(snapshot=small))
+CLUSTER = SimpleNamespace(pool=None, target=ConnectionConfig(), publisher=SimpleNamespace(snapshot=small))
 
 
 @pytest.fixture

@@ -45,9 +45,9 @@ async def opened(
     snapshot: ClusterSnapshot, *keys: str, size: tuple[int, int] = SMALL, ignore: tuple[str, ...] = ()
 ) -> AsyncIterator[Console]:
     """Open the stop check from the Brokers screen."""
-    publisher = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
+    publisher = SimpleNamespace(snapshot=lambda: ui.feed.state.snapshot)
     target = ConnectionConfig(timeout_s=1.0, limits=ProblemLimits(ignore=ignore))
-    cluster = SimpleNamespace(pool=None, zookeeper=None, target=target, pictures=publisher)
+    cluster = SimpleNamespace(pool=None, zookeeper=None, target=target, publisher=publisher)
     async with console(snapshot, cluster=cluster, size=size) as ui:
         await ui.press("2", *keys, "B")
         yield ui
@@ -363,8 +363,8 @@ async def test_stuck_group_blocks_a_rolling_restart_only_if_it_got_stuck_after_t
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         stuck = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED, since)
-        assert ui.feed.on_picture is not None
-        ui.feed.on_picture(replace(ui.feed.picture, problems=ProblemsSnapshot((stuck,))))
+        assert ui.feed.on_state is not None
+        ui.feed.on_state(replace(ui.feed.state, problems=ProblemsSnapshot((stuck,))))
         await ui.until(lambda: "reports is stuck" in ui.header)
         await poll_again(ui)
         await ui.until(lambda: all(worker.is_finished for worker in ui.app.workers))

@@ -6,7 +6,7 @@ from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.tail_snapshot import PartitionPosition, TailCounts, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
-from ktui.tui.views.tail.lines import counts_line, empty_list_message, state_remark
+from ktui.tui.views.tail.lines import counts_line, empty_list_message, state_note
 from ktui.widgets.text.cells import plain
 
 
@@ -25,6 +25,6 @@ def test_keyboard_hints_in_the_tail_status_use_custom_key_bindings() -> None:
     spec = TailSpec("orders", start=LastRecords(20), filter=parse_filter("key=c42", 0))
     places = (PartitionPosition(0, start=5, position=10, end=10, is_read=True),)
     view = TailSnapshot(spec, state=TailState.WAITING, counts=TailCounts(seen=5, matched=1), places=places)
-    assert plain(state_remark(view, is_following=False, newer=0, key="f5")) == "Paused (f5 to follow)"
+    assert plain(state_note(view, is_following=False, newer=0, key="f5")) == "Paused (f5 to follow)"
     assert plain(counts_line(view, width=200, key="f6")[1].runs) == "f6 to search further back"
     assert "f6 to search further back" in empty_list_message(view, "f6")

@@ -73,8 +73,8 @@ async def test_abort_transaction_shortcut_on_the_overview_opens_the_transaction_
 async def test_producer_that_blocks_a_group_can_be_fenced_from_the_problems_screen(tmp_path: Path) -> None:
     async with scanned(tmp_path) as (ui, _):
         blocked = Problem(ProblemKind.OPEN_TRANSACTION, ProblemSubject(group="billing"), Severity.AMBER)
-        assert ui.feed.on_picture is not None
-        ui.feed.on_picture(replace(ui.feed.picture, problems=ProblemsSnapshot((blocked,))))
+        assert ui.feed.on_state is not None
+        ui.feed.on_state(replace(ui.feed.state, problems=ProblemsSnapshot((blocked,))))
         await ui.press("5")
         await ui.until(lambda: "fence" in ui.keys)
         await confirm(ui, "ctrl+k", "fatal error", "payer", "Fenced payer")

@@ -24,7 +24,7 @@ CLUSTER = SimpleNamespace(
     controllers=None,
     zookeeper=None,
     target=ConnectionConfig(),
-    pictures=SimpleNamespace(snapshot=small),
+    publisher=SimpleNamespace(snapshot=small),
 )
 
 

@@ -54,7 +54,7 @@ def test_plot_renders_identically_after_a_different_plot_was_drawn(
 
 
 def test_plot_draws_the_series_letter_on_its_curve() -> None:
-    drawn = plot([Curve(DIAGONAL.stretches, "q", [(0.0, 0.0)]), Curve([])], FRAME, 40, 8)
+    drawn = plot([Curve(DIAGONAL.polylines, "q", [(0.0, 0.0)]), Curve([])], FRAME, 40, 8)
     label, curve, *_ = drawn[-3]
     assert label == ("0┤", Tone.MUTED)
     assert (curve[0][0], curve[1]) == ("q", 0)

@@ -156,7 +156,7 @@ async def test_escape_after_confirming_closes_the_dialog_without_revoking_the_co
 async def test_notice_dialog_shows_its_text_and_can_be_closed() -> None:
     app = DialogApp(Notice("Refused", "The name is taken.", [line("by orders")], tone=Tone.BAD))
     async with app.run_test(size=SIZE) as pilot:
-        assert part(pilot, "sentence") == "The name is taken."
+        assert part(pilot, "message") == "The name is taken."
         assert part(pilot, "details") == "by orders"
         await pilot.press("enter")
         await pilot.pause()

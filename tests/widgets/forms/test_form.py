@@ -133,7 +133,7 @@ async def test_submitting_an_invalid_form_moves_the_focus_to_the_first_invalid_f
         await settled(pilot)
         assert app.sent == []
         assert remark(app, "name") == "! is required"
-        assert part(pilot, "sentence") == "", "it stands at the field"
+        assert part(pilot, "message") == "", "it stands at the field"
         assert next(iter(app.form.query(FieldRow))).field.has_focus
 
 
@@ -147,14 +147,14 @@ async def test_form_field_drops_its_broker_default_hint_once_the_value_is_edited
 
 async def test_form_shows_the_error_and_keeps_its_values_if_the_submission_is_rejected() -> None:
     refused = FormOutcome(
-        ok=False, sentence="Replication factor 5 is larger than 3.", errors={"partitions": "no"}
+        ok=False, message="Replication factor 5 is larger than 3.", errors={"partitions": "no"}
     )
     app = FormApp(refused)
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "ctrl+s")
         await settled(pilot)
         assert app.results == []
-        assert part(pilot, "sentence") == "Replication factor 5 is larger than 3."
+        assert part(pilot, "message") == "Replication factor 5 is larger than 3."
         assert remark(app, "partitions") == "! no"
         assert app.form.values()["name"] == "orders"
         await pilot.press("end", "1", "ctrl+s")
@@ -165,18 +165,18 @@ async def test_form_shows_the_error_and_keeps_its_values_if_the_submission_is_re
 async def test_form_keeps_the_entered_values_when_more_fields_are_added() -> None:
     kinds = FieldSpec("kind", "Kind", kind=FieldKind.CHOICE, value="a", choices=("a", "b"))
     needs_login = FormOutcome(
-        ok=False, sentence="A login is wanted.", fields=(FieldSpec("user", "User"), kinds)
+        ok=False, message="A login is wanted.", fields=(FieldSpec("user", "User"), kinds)
     )
-    others = FormOutcome(ok=False, sentence="Another.", fields=(replace(kinds, choices=("c", "b")),))
+    others = FormOutcome(ok=False, message="Another.", fields=(replace(kinds, choices=("c", "b")),))
     app = FormApp(needs_login, others, fields=FIELDS[:1])
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")
         await settled(pilot)
-        assert part(pilot, "sentence") == "A login is wanted."
+        assert part(pilot, "message") == "A login is wanted."
         await pilot.press(*"ops", "enter", "right", "enter")
         await settled(pilot)
         assert app.sent[1] == {"name": "orders", "user": "ops", "kind": "b"}
-        assert part(pilot, "sentence") == "Another."
+        assert part(pilot, "message") == "Another."
         await pilot.press("enter")
         await settled(pilot)
         assert app.results == [app.sent[1]]
@@ -187,7 +187,7 @@ async def test_form_stays_open_and_shows_the_error_if_submitting_raises_an_excep
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "ctrl+s")
         await pilot.pause()
-        assert "OSError: connection lost" in part(pilot, "sentence")
+        assert "OSError: connection lost" in part(pilot, "message")
         await pilot.press("ctrl+s")
         await settled(pilot)
         assert len(app.results) == 1
@@ -201,7 +201,7 @@ async def test_form_ignores_further_submits_while_waiting_for_a_response() -> No
         await pilot.pause()
         assert len(app.sent) == 1
         assert app.results == []
-        assert "there is no response yet" in part(pilot, "sentence")
+        assert "there is no response yet" in part(pilot, "message")
         assert app.form.query_one("#send", PushButton)._blocked_reason
         await pilot.press("escape")
         await pilot.pause()
@@ -226,7 +226,7 @@ async def test_escape_closes_the_form_without_submitting() -> None:
 
 async def test_form_with_six_fields_fits_into_80_by_24() -> None:
     fields = (*FIELDS[:3], FieldSpec("rf", "RF"), FieldSpec("isr", "Min in-sync"), FIELDS[3])
-    app = FormApp(FormOutcome(ok=False, sentence="No."), fields=fields)
+    app = FormApp(FormOutcome(ok=False, message="No."), fields=fields)
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "ctrl+s")
         await settled(pilot)
@@ -306,7 +306,7 @@ async def test_typing_selects_a_choice(typed: str, chosen: str) -> None:
 
 async def test_long_form_error_is_wrapped_rather_than_truncated() -> None:
     message = "this name and orders.eu differ only in . and _, which are the same in the names of metrics"
-    app = FormApp(FormOutcome(ok=False, sentence="No.", errors={"name": message}))
+    app = FormApp(FormOutcome(ok=False, message="No.", errors={"name": message}))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "ctrl+s")
         await settled(pilot)
@@ -337,7 +337,7 @@ async def test_enter_in_a_password_field_submits_the_form() -> None:
 
 
 async def test_focus_returns_to_the_same_field_after_a_submission_is_rejected() -> None:
-    app = FormApp(FormOutcome(ok=False, sentence="No broker is responding."))
+    app = FormApp(FormOutcome(ok=False, message="No broker is responding."))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press("n", "tab", "ctrl+s")
         await app.form.workers.wait_for_complete()

@@ -225,7 +225,7 @@ def parse_field_values(operation: Operation[Any], given: Mapping[str, Any]) -> d
                 None,
             )
     except FieldError as error:
-        raise click.UsageError(f"{_display_name(error.field)}: {error.sentence.rstrip('.')}.") from None
+        raise click.UsageError(f"{_display_name(error.field)}: {error.message.rstrip('.')}.") from None
     # Prompt for secrets last, so that nobody types a password for an invalid command.
     secrets = (field for field in _cli_fields(operation) if field.is_secret)
     return {**values, **{field.name: obtain_secret(field, given) for field in secrets}}

@@ -31,11 +31,11 @@ async def apply_with_progress(executor: ChangeExecutor, plan: ChangePlan, typed:
     def report(progress: ChangeProgress) -> None:
         nonlocal latest
         if progress.stage not in (ChangeStage.LOST, ChangeStage.INTERRUPTED) and not progress.cancel_wait:
-            latest = progress.sentence
+            latest = progress.message
             show(latest)
             return
         show("")
-        print_error(safe(latest if progress.stage is ChangeStage.INTERRUPTED else progress.sentence))
+        print_error(safe(latest if progress.stage is ChangeStage.INTERRUPTED else progress.message))
 
     with terminal_progress() as show:
         return await executor.apply(plan, typed=typed, report=report)

@@ -22,18 +22,18 @@ async def change_service(
     *,
     worker: ConnectWorker | None = None,
     confirmed: str | None = None,
-    tells: Callable[[str], None] = print_change_result,
+    print_result: Callable[[str], None] = print_change_result,
 ) -> int:
     """Apply a change to Schema Registry or Kafka Connect, and return the exit code.
 
-    If the target has no cluster address, `worker` supplies the cluster ID. `tells` receives the success
+    If the target has no cluster address, `worker` supplies the cluster ID. `print_result` receives the success
     message.
     """
     if has_address(target):
-        return await change_cluster(target, change, confirmed=confirmed, tells=tells)
+        return await change_cluster(target, change, confirmed=confirmed, print_result=print_result)
     executor = (
         create_clusterless_executor(target)
         if worker is None
         else create_clusterless_executor(target, worker.cluster_id)
     )
-    return await execute_change(executor, change, confirmed=confirmed, tells=tells)
+    return await execute_change(executor, change, confirmed=confirmed, print_result=print_result)

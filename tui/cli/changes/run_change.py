@@ -42,18 +42,18 @@ async def change_cluster(
     *,
     confirmed: str | None = None,
     is_tried: bool = False,
-    tells: Callable[[str], None] = print_change_result,
+    print_result: Callable[[str], None] = print_change_result,
 ) -> int:
     """Connect to the cluster, apply the change and return the exit code.
 
-    With `is_tried`, the cluster only validates the change. `tells` receives the success message.
+    With `is_tried`, the cluster only validates the change. `print_result` receives the success message.
     """
     scope = operation_for(change).read_scope(change)
     async with open_cluster(target, for_change=True, scope=scope) as cluster:
         await (cluster.snapshot() if scope.topics is None else cluster.wait_until_reachable())
         if is_tried:
             return await validate_change(cluster.operator, change)
-        return await execute_change(cluster.operator, change, confirmed=confirmed, tells=tells)
+        return await execute_change(cluster.operator, change, confirmed=confirmed, print_result=print_result)
 
 
 async def execute_change(
@@ -61,13 +61,13 @@ async def execute_change(
     change: Change | ChangePlan,
     *,
     confirmed: str | None = None,
-    tells_moves: bool = False,
+    prints_moves: bool = False,
     lists_first: bool = False,
-    tells: Callable[[str], None] = print_change_result,
+    print_result: Callable[[str], None] = print_change_result,
 ) -> int:
     """Plan a change unless it is already a plan, confirm it if required, apply it and return the exit code.
 
-    With `tells_moves`, reassignment progress is printed. `tells` receives the success message, or the plan
+    With `prints_moves`, reassignment progress is printed. `print_result` receives the success message, or the plan
     in a dry run. `lists_first` always prints the facts, and before the warnings, which a long list would push away.
     """
     plan = change if isinstance(change, ChangePlan) else await operator.plan(change)
@@ -78,15 +78,15 @@ async def execute_change(
             _print_objections(plan)  # They often explain the rejection.
             raise
         current_report().is_validated = obstacle is None and ONE_PARTITION not in plan.warnings
-        return report_dry_run([plan], tells, obstacle=obstacle)
+        return report_dry_run([plan], print_result, obstacle=obstacle)
     if lists_first:
         sys.stderr.writelines(f"{safe(line)}\n" for line in fit_facts(plan.facts, sys.stderr))
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     confirmation = await obtain_confirmation(replace(plan, facts=()) if lists_first else plan, confirmed)
     plan = as_reviewed(plan) if _has_prompt(plan, confirmed) else plan
-    printer = _ProgressPrinter(tells_moves)
-    return report_outcome(await operator.apply(plan, typed=confirmation, report=printer.report), tells)
+    printer = _ProgressPrinter(prints_moves)
+    return report_outcome(await operator.apply(plan, typed=confirmation, report=printer.report), print_result)
 
 
 async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> int:
@@ -140,7 +140,7 @@ def _print_objections(plan: ChangePlan) -> None:
         print_error(f"note: {safe(warning)}")
     _print_harms_to_confirm(plan)
     for refusal in plan.refusals:
-        print_error(f"note: this change would be blocked: {safe(refusal.sentence)}")
+        print_error(f"note: this change would be blocked: {safe(refusal.message)}")
 
 
 def print_harms(plan: ChangePlan) -> None:
@@ -149,7 +149,7 @@ def print_harms(plan: ChangePlan) -> None:
 
 
 def harm_line(harm: Harm) -> str:
-    return f"harm: {safe(harm.sentence)}"
+    return f"harm: {safe(harm.message)}"
 
 
 def _print_harms_to_confirm(plan: ChangePlan) -> None:
@@ -281,9 +281,9 @@ class _ProgressPrinter:
         should_print = _is_always_shown(progress) or (
             self._reports_reassignments and progress.stage is ChangeStage.WAITING
         )
-        if should_print and progress.sentence != self._last:
-            self._last = progress.sentence
-            print_error(safe(progress.sentence))
+        if should_print and progress.message != self._last:
+            self._last = progress.message
+            print_error(safe(progress.message))
 
 
 def report_lost(progress: ChangeProgress) -> None:
@@ -292,7 +292,7 @@ def report_lost(progress: ChangeProgress) -> None:
     `run_command` reports interruptions.
     """
     if _is_always_shown(progress):
-        print_error(safe(progress.sentence))
+        print_error(safe(progress.message))
 
 
 def _is_always_shown(progress: ChangeProgress) -> bool:
@@ -303,9 +303,9 @@ def report_outcome(outcome: ChangeOutcome, report: Callable[[str], None] = print
     """Print the outcome of a change with its notes, and return the matching exit code."""
     is_success = outcome.state in _SUCCESS_STATES
     if is_success:
-        report(safe(outcome.sentence))
+        report(safe(outcome.message))
     else:
-        print_error(safe(outcome.sentence))
+        print_error(safe(outcome.message))
     for note in outcome.notes:
         print_error(f"note: {safe(note)}")
     if len(saved := outcome.saved_to) > 1:

@@ -29,9 +29,9 @@ from ktui.widgets.text.cells import Tone
 
 
 async def check_topics(
-    target: ConnectionConfig, tell: Callable[[str], None], *, retry_zookeeper: bool = False
+    target: ConnectionConfig, report: Callable[[str], None], *, retry_zookeeper: bool = False
 ) -> ExitCode:
-    """Check internal topics, the profile's topic patterns and the source of topic configs, and report to `tell`.
+    """Check internal topics, the profile's topic patterns and the source of topic configs, and report to `report`.
 
     Returns UNHEALTHY if consumer groups cannot work.
     """
@@ -41,10 +41,10 @@ async def check_topics(
             reasons = await _find_uncreatable_topics(pool, target.timeout_s)
         except AdapterError as error:
             reasons = {}
-            tell(f"  internal   topics were not checked: {safe(str(error))}")
+            report(f"  internal   topics were not checked: {safe(str(error))}")
         for topic, reason in reasons.items():
             label, tone = ("problem", Tone.BAD) if topic == OFFSETS_TOPIC else ("note", Tone.NORMAL)
-            tell(
+            report(
                 colourise(
                     f"  {label:<10} {uncreatable_message(topic, reason)}", tone, is_coloured=supports_colour()
                 )
@@ -52,11 +52,11 @@ async def check_topics(
         if target.protected_topics or target.mask_rules:
             try:
                 for line in pattern_lines(target, await _fetch_topic_names(pool, target.timeout_s)):
-                    tell(line)
+                    report(line)
             except AdapterError as error:
-                tell(f"  patterns   the number of matching topics is unknown: {safe(str(error))}")
+                report(f"  patterns   the number of matching topics is unknown: {safe(str(error))}")
         for line in await discovered_ensemble_lines(pool, target, retry=retry_zookeeper):
-            tell(safe(line))
+            report(safe(line))
     finally:
         await pool.close()
     return ExitCode.UNHEALTHY if OFFSETS_TOPIC in reasons else ExitCode.DONE

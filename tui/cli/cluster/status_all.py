@@ -79,21 +79,21 @@ class ProfileStatus:
     """The latest status of one profile's cluster."""
 
     profile: Profile
-    look: StatusReport | None = None
+    report: StatusReport | None = None
     """The latest status report, or None if the cluster is unreachable, in which case `error` gives the reason."""
     error: str | None = "no response yet"
     seen_at: float | None = None
     """The `time.monotonic()` value of the last successful check."""
-    is_told: asyncio.Event = field(default_factory=asyncio.Event)
+    has_result: asyncio.Event = field(default_factory=asyncio.Event)
     """Set once the first check has succeeded or failed."""
     is_strict: bool = False
 
-    def record_result(self, look: StatusReport | None, error: str | None = None) -> None:
+    def record_result(self, report: StatusReport | None, error: str | None = None) -> None:
         """Store the result of a check, which is either a report or an error."""
-        self.look = look
+        self.report = report
         self.error = error
-        self.seen_at = self.seen_at if look is None else time.monotonic()
-        self.is_told.set()
+        self.seen_at = self.seen_at if report is None else time.monotonic()
+        self.has_result.set()
 
     @property
     def worst(self) -> Problem | None:
@@ -102,7 +102,7 @@ class ProfileStatus:
         If the cluster cannot say when the problem began, the start time comes from the history of `ktui watch`,
         if there is one.
         """
-        worst = None if self.look is None else self.look.wrong.worst
+        worst = None if self.report is None else self.report.wrong.worst
         if worst is None or not worst.is_at_least:
             return worst
         start = state_began_at(
@@ -113,13 +113,13 @@ class ProfileStatus:
     @property
     def state(self) -> str:
         """Return the text for the STATE column."""
-        if self.look is None:
+        if self.report is None:
             return "unknown"
-        if self.look.wrong.worst is not None:
-            return "red" if self.look.wrong.worst.severity is Severity.RED else "amber"
-        if self.look.code(is_strict=self.is_strict) is not ExitCode.DONE:
+        if self.report.wrong.worst is not None:
+            return "red" if self.report.wrong.worst.severity is Severity.RED else "amber"
+        if self.report.code(is_strict=self.is_strict) is not ExitCode.DONE:
             return "unknown"
-        return "partly known" if self.look.wrong.not_known else "well"
+        return "partly known" if self.report.wrong.not_known else "well"
 
 
 def run_all_profiles(given: dict[str, Any]) -> NoReturn:
@@ -163,7 +163,7 @@ async def _report_all(clusters: Sequence[ProfileStatus], given: dict[str, Any]) 
         asyncio.create_task(_check_in_turn(status, given, slots)) for status in clusters
     ]
     try:
-        first_results = [asyncio.create_task(status.is_told.wait()) for status in clusters]
+        first_results = [asyncio.create_task(status.has_result.wait()) for status in clusters]
         tasks += first_results
         await asyncio.wait(first_results, timeout=watch_s)
         while True:
@@ -193,7 +193,7 @@ async def _check_in_turn(status: ProfileStatus, given: dict[str, Any], slots: as
     """
     async with asyncio.TaskGroup() as group, slots:
         check = group.create_task(_check_profile(status, given))
-        await (check if given["watch_s"] is None else status.is_told.wait())
+        await (check if given["watch_s"] is None else status.has_result.wait())
 
 
 async def _check_profile(status: ProfileStatus, given: dict[str, Any]) -> None:
@@ -260,7 +260,7 @@ def _failure_reason(error: AdapterError, target: ConnectionConfig | None = None)
 
 def _overall_exit_code(clusters: Sequence[ProfileStatus], *, is_strict: bool) -> ExitCode:
     """Return the worst exit code of all clusters, or NO_CONNECTION if any cluster is unreachable."""
-    codes = [status.look.code(is_strict=is_strict) for status in clusters if status.look is not None]
+    codes = [status.report.code(is_strict=is_strict) for status in clusters if status.report is not None]
     return worst_code(codes) if len(codes) == len(clusters) else ExitCode.NO_CONNECTION
 
 
@@ -275,7 +275,7 @@ def _broker_counts(report: StatusReport) -> dict[str, int | None]:
 
 def _profile_document(status: ProfileStatus) -> dict[str, Any]:
     """Return the JSON representation of one profile's status."""
-    report = status.look
+    report = status.report
     with naming_cluster(("--profile", status.profile.name)):
         worst = status.worst and problem_document(status.worst)
     return {
@@ -303,10 +303,10 @@ def _status_table_lines(clusters: Sequence[ProfileStatus], *, with_groups: bool)
 def _status_row(status: ProfileStatus) -> tuple[str, ...]:
     """Return the table cells for one profile's status."""
     first = (safe(status.profile.name), safe(status.profile.environment or "-"), status.state)
-    if status.look is None:
+    if status.report is None:
         return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(status.error or ""))
-    snapshot = status.look.snapshot
-    problems = status.look.wrong
+    snapshot = status.report.snapshot
+    problems = status.report.wrong
     worst = status.worst
     summary = (
         []
@@ -319,7 +319,7 @@ def _status_row(status: ProfileStatus) -> tuple[str, ...]:
         else []
     )
     summary += [f"unknown: {format_unknown_areas(problems)}"] if problems.not_known else []
-    brokers = _broker_counts(status.look)
+    brokers = _broker_counts(status.report)
     no_controller = "none" if snapshot.has_no_controller else UNKNOWN
     return (
         *first,

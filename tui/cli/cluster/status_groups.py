@@ -30,7 +30,9 @@ _LAST_ACTIVE_BUDGET_S: Final = 5.0
 
 def _needs_observation(detail: GroupDetail) -> bool:
     """Return whether one sample is not enough to judge the group, as when it has consumers and is lagging."""
-    if detail.status is LagStatus.OK or (detail.manned_at is None and detail.status is LagStatus.STOPPED):
+    if detail.status is LagStatus.OK or (
+        detail.last_member_at is None and detail.status is LagStatus.STOPPED
+    ):
         return bool(detail.lost)
     return any(part.lag or part.status is LagStatus.BEYOND_END for part in detail.parts or ())
 
@@ -40,7 +42,7 @@ def _stopped_groups(details: Iterable[GroupDetail]) -> list[GroupDetail]:
     older = []
     recent = []
     for detail in details:
-        is_stopped = detail.manned_at is None and detail.status is LagStatus.STOPPED
+        is_stopped = detail.last_member_at is None and detail.status is LagStatus.STOPPED
         if stopped_before_monitoring(detail):
             older.append(detail)
         elif is_stopped and (detail.behind_s or 0.0) >= FAR_BEHIND_S:

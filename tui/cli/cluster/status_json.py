@@ -103,7 +103,7 @@ ClassifiedPartition = tuple[Topic, Partition, PartitionClass]
 
 def count_unhealthy_partitions(snapshot: ClusterSnapshot) -> int:
     """Return the number of partitions whose class is not OK."""
-    return snapshot.topics.health.troubled
+    return snapshot.topics.health.unhealthy
 
 
 def unhealthy_partitions(snapshot: ClusterSnapshot) -> Iterator[ClassifiedPartition]:

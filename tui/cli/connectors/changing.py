@@ -66,7 +66,9 @@ async def change_connector(
     if not as_json:
         return await change_service(target, change, worker=worker, confirmed=confirmed)
     try:
-        code = await change_service(target, change, worker=worker, confirmed=confirmed, tells=print_error)
+        code = await change_service(
+            target, change, worker=worker, confirmed=confirmed, print_result=print_error
+        )
     except NothingToDoError as nothing:
         print_error(str(nothing))
         code = ExitCode.DONE

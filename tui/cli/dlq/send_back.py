@@ -92,7 +92,7 @@ def _result_document(
         "transactions": None if choice is None else choice.in_transactions,
         "warnings": [] if plan is None else list(plan.warnings),
         "harms": [] if plan is None else harm_documents(plan.harms),
-        "refusals": [] if plan is None else [refusal.sentence for refusal in plan.refusals],
+        "refusals": [] if plan is None else [refusal.message for refusal in plan.refusals],
     }
 
 
@@ -112,4 +112,4 @@ class _ThrottledProgress:
             and time.monotonic() - self._reported_at >= _PROGRESS_INTERVAL_S
         ):
             self._reported_at = time.monotonic()
-            print_error(progress.sentence)
+            print_error(progress.message)

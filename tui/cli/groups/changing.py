@@ -175,7 +175,7 @@ async def _apply_plans(
         while remaining:
             plan = remaining.pop(0)
             typed = plan.confirmation.expected
-            codes.append(await execute_change(executor, plan, confirmed=typed, tells=print_result))
+            codes.append(await execute_change(executor, plan, confirmed=typed, print_result=print_result))
     finally:
         if remaining:
             print_error(f"not changed: {safe(', '.join(plan.name for plan in remaining))}")

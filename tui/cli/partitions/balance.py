@@ -81,7 +81,7 @@ async def balance(
             await asyncio.to_thread(save_plan, plan_file, moves)
             print_note(f"the plan was saved to {safe(str(plan_file))}")
         if not moves:
-            unfinished = [one.sentence for one in plan.refusals if one.guard is GuardName.UNFINISHED_BALANCE]
+            unfinished = [one.message for one in plan.refusals if one.guard is GuardName.UNFINISHED_BALANCE]
             for note in (*plan.warnings, *unfinished):
                 print_note(safe(note))
             return ExitCode.DONE

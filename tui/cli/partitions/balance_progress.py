@@ -71,7 +71,7 @@ class RunProgress:
         """Show a progress report, unless it is too soon after a similar one."""
         if progress.stage in (ChangeStage.CHECKING, ChangeStage.SENT, ChangeStage.INTERRUPTED):
             return
-        text = safe(progress.sentence)
+        text = safe(progress.message)
         now = self._monotonic()
         status, _, warning = text.partition(". ")
         is_routine = text.startswith(_ROUTINE)

@@ -155,7 +155,7 @@ async def reassign(
             plan = _with_typed_command(await operator.plan(change), wanted, change, target)
             if moves_per_broker is not None and not operator.is_dry_run:
                 return await execute_run(operator, plan, confirmed=confirmed)
-            return await execute_change(operator, plan, confirmed=confirmed, tells_moves=True)
+            return await execute_change(operator, plan, confirmed=confirmed, prints_moves=True)
         except NothingToDoError as nothing:
             if wanted.file is not None:
                 await require_log_dirs_in_place(operator.admin, wanted.file, {topic for topic, _ in moves})

@@ -59,4 +59,4 @@ async def elect_unclean(
             print_plan_notes(cluster.operator, plan, then="add --execute to run the election.")
             return ExitCode.DONE
         report = print_error if as_json else print_change_result
-        return await execute_change(cluster.operator, plan, confirmed=confirmed, tells=report)
+        return await execute_change(cluster.operator, plan, confirmed=confirmed, print_result=report)

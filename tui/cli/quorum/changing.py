@@ -49,7 +49,9 @@ async def _change_voters(
             for fact in plan.facts:
                 print_message(fact)
         if executes:
-            return await execute_change(executor, plan, tells=print_error if as_json else print_change_result)
+            return await execute_change(
+                executor, plan, print_result=print_error if as_json else print_change_result
+            )
     if is_unsafe := any(refusal.guard is GuardName.QUORUM for refusal in plan.refusals):
         print_plan_notes(executor, plan, then="the quorum is not ready for this change.")
     else:
@@ -66,7 +68,7 @@ def _plan_document(plan: ChangePlan) -> dict[str, object]:
         "listeners": format_listeners(change.listeners),
         "before": change.before and _voters_document(change.before),
         "after": change.after and _voters_document(change.after),
-        "blockers": [refusal.sentence for refusal in plan.refusals],
+        "blockers": [refusal.message for refusal in plan.refusals],
         "warnings": list(plan.warnings),
     }
 

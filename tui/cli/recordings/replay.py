@@ -39,7 +39,7 @@ STALE_AFTER_S: Final = 5.0
 @click.argument("path", metavar="[FILE|DIR]", required=False, type=click.Path(path_type=Path))
 @click.option(
     "--metadata-log",
-    "folder",
+    "directory",
     metavar="DIR",
     type=click.Path(path_type=Path),
     help="Replay the __cluster_metadata-0 directory of a controller or broker instead of a recording. The "
@@ -65,7 +65,7 @@ STALE_AFTER_S: Final = 5.0
 @click.option("--utc", is_flag=True, help="Show times in UTC (toggle with U).")
 @ascii_option
 @log_options
-def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
+def replay(path: Path | None, directory: Path | None, **given: Any) -> int:
     """Replay a recording or a KRaft metadata log.
 
     Press p to pause, < and > to change speed, and ! to jump to the next problem. Use :seek to go to a specific
@@ -80,12 +80,12 @@ def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
     cannot be played.
     """
     start_log(given["log_file"], given["log_level"])
-    if (path is None) is (folder is None):
+    if (path is None) is (directory is None):
         raise click.UsageError(
             "specify either a recording (ktui replay FILE) or a metadata log (ktui replay --metadata-log DIR)"
         )
     is_directory = path is not None and path.is_dir()
-    return play(_open_tape(path, folder), given, before_end_s=BEFORE_END_S if is_directory else None)
+    return play(_open_tape(path, directory), given, before_end_s=BEFORE_END_S if is_directory else None)
 
 
 def _open_tape(path: Path | None, directory: Path | None) -> Tape:
@@ -251,7 +251,7 @@ def _run_replay_console(player: Player, given: dict[str, Any], *, is_demo: bool,
             first_topic=topic,
             uses_utc=times.is_utc,
             keymap=config.keymap,
-            look=resolve_appearance(config),
+            appearance=resolve_appearance(config),
             is_demo=is_demo,
         )
         app = KtuiApp(feed, settings, player=feed)

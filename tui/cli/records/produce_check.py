@@ -105,8 +105,8 @@ class ProduceCheck:
 
     def _checked(self, record: NewRecord, *, is_fragment: bool) -> Iterator[CheckedItem]:
         harms = tuple(
-            Harm(HarmKind.WRITE_MALFORMED_RECORDS, f"{line_prefix(record.number)}{sentence}", mistake)
-            for mistake, sentence in self._mistakes(record, is_fragment=is_fragment)
+            Harm(HarmKind.WRITE_MALFORMED_RECORDS, f"{line_prefix(record.number)}{message}", mistake)
+            for mistake, message in self._mistakes(record, is_fragment=is_fragment)
             if mistake not in self._reported
         )
         self._reported.update(harm.resource for harm in harms)

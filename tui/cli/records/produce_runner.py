@@ -275,9 +275,9 @@ def _report_result(topic: str, outcome: ChangeOutcome, tally: ProduceProgress, *
     if as_json:
         _print_json_summary(topic, tally)
     elif outcome.is_done:
-        print_change_result(f"{safe(outcome.sentence)}{_describe_offsets(tally)}")
+        print_change_result(f"{safe(outcome.message)}{_describe_offsets(tally)}")
     if not outcome.is_done:
-        print_error(safe(outcome.sentence))
+        print_error(safe(outcome.message))
     for note in outcome.notes:
         print_error(f"note: {safe(note)}")
     return ExitCode.DONE if tally.stopped_by is None else exit_code_for(tally.stopped_by)

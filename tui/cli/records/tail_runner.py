@@ -471,7 +471,7 @@ def _print_summary(
 
 def _gap_messages(view: TailSnapshot) -> list[str]:
     """Return the messages of the gaps that the notes and the summary line do not already contain."""
-    ending = view.sentence or ""
+    ending = view.message or ""
     has_ended_early = view.stopped is not StopReason.END and view.spec.query.is_plain
     implied = _SUMMARIZED_GAPS if has_ended_early else {GapKind.INFERRED_PARTITION}
     messages = [

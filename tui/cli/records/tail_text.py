@@ -105,7 +105,7 @@ def tail_summary(view: TailSnapshot, stopped: StopReason) -> str:
         if number
     ]
     parts.append(_describe_partitions_read(view))
-    ending = view.sentence if stopped is view.stopped else None
+    ending = view.message if stopped is view.stopped else None
     parts.append(format_size(counts.bytes, is_short=True))
     return f"{', '.join(parts)}. {ending or 'Interrupted.'}"
 

@@ -114,7 +114,7 @@ _CREATION_OPTIONS: Final = (
 
 
 def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
-    """Add the options that select a sandbox, and pass all sandbox options as a single `asked` argument.
+    """Add the options that select a sandbox, and pass all sandbox options as a single `options` argument.
 
     Options before the subcommand name also apply.
     """
@@ -128,7 +128,7 @@ def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
             value = given.pop(name, None)
             if context.get_parameter_source(name) not in (None, ParameterSource.DEFAULT):
                 collected[name] = value
-        return command(asked=SandboxOptions(**collected), **given)
+        return command(options=SandboxOptions(**collected), **given)
 
     return with_options(*_SELECTION_OPTIONS)(wrapper)
 
@@ -137,7 +137,7 @@ def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
 @_sandbox_options
 @with_options(*_CREATION_OPTIONS)
 @click.pass_context
-def sandbox(context: click.Context, /, asked: SandboxOptions) -> int | None:
+def sandbox(context: click.Context, /, options: SandboxOptions) -> int | None:
     """Run a local Kafka cluster.
 
     Without a subcommand, this starts a cluster, produces sample records and opens the console. When you quit, it
@@ -148,23 +148,23 @@ def sandbox(context: click.Context, /, asked: SandboxOptions) -> int | None:
         return None
     from ktui.tui.cli.sandbox.console import run_console_on_sandbox
 
-    return run_console_on_sandbox(asked)
+    return run_console_on_sandbox(options)
 
 
 @sandbox.command(cls=StrictCommand)
 @_sandbox_options
 @with_options(*_CREATION_OPTIONS)
-def up(asked: SandboxOptions) -> None:
+def up(options: SandboxOptions) -> None:
     """Start the sandbox and leave it running.
 
     Does nothing if the sandbox is already running.
     """
-    box = Sandbox(build_sandbox_spec(asked), print_progress)
+    box = Sandbox(build_sandbox_spec(options), print_progress)
     offer_to_stop_orphan(box)
     status = box.up()
     if status.was_running:
         print_progress("the sandbox is already running")
-    if asked.traffic:
+    if options.traffic:
         write_traffic(status)
     print_change_result("\n".join(status_lines(box.status())))
 
@@ -172,13 +172,13 @@ def up(asked: SandboxOptions) -> None:
 @sandbox.command(cls=StrictCommand)
 @click.option("--delete", "deletes_data", is_flag=True, help="Also delete the sandbox's data and logs.")
 @_sandbox_options
-def down(asked: SandboxOptions, deletes_data: bool) -> None:
+def down(options: SandboxOptions, deletes_data: bool) -> None:
     """Stop the sandbox.
 
     This also stops a sandbox that another ktui process started. The data is kept for the next `ktui sandbox up`
     unless you add --delete.
     """
-    boxes = existing_sandboxes(asked, print_progress)
+    boxes = existing_sandboxes(options, print_progress)
     for box in boxes:
         box.down(deletes_data=deletes_data)
     print_progress("the sandbox is stopped" if boxes else "no sandbox found")
@@ -187,12 +187,12 @@ def down(asked: SandboxOptions, deletes_data: bool) -> None:
 @sandbox.command()
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @_sandbox_options
-def status(asked: SandboxOptions, as_json: bool) -> None:
+def status(options: SandboxOptions, as_json: bool) -> None:
     """Show the sandbox's nodes and addresses.
 
     Offers to stop a sandbox that was left running by a ktui process that has exited.
     """
-    boxes = sandboxes_to_show(asked, print_progress)
+    boxes = sandboxes_to_show(options, print_progress)
     statuses = [box.status() for box in boxes]
     others = [
         directory
@@ -214,7 +214,7 @@ def status(asked: SandboxOptions, as_json: bool) -> None:
 @click.argument("action", type=click.Choice([fault.value for fault in FaultAction]))
 @click.argument("node")
 @_sandbox_options
-def fault(asked: SandboxOptions, action: str, node: str) -> None:
+def fault(options: SandboxOptions, action: str, node: str) -> None:
     """Inject a fault into a sandbox node.
 
     The actions are kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM), restart, slow and
@@ -224,7 +224,7 @@ def fault(asked: SandboxOptions, action: str, node: str) -> None:
     Use the node names from `ktui sandbox status`, e.g. broker-1, controller-101 or zookeeper-1. A combined node
     uses its broker name.
     """
-    box = find_sandbox_with_node(asked, node, print_progress)
+    box = find_sandbox_with_node(options, node, print_progress)
     after = box.inject_fault(FaultAction(action), node)
     state = next(node_status.state for node_status in after.nodes if node_status.name == node)
     print_change_result(f"{node} is {state}")
@@ -234,11 +234,11 @@ def fault(asked: SandboxOptions, action: str, node: str) -> None:
 @click.argument("version")
 @click.argument("nodes", metavar="[NODE]...", nargs=-1)
 @_sandbox_options
-def upgrade(asked: SandboxOptions, version: str, nodes: tuple[str, ...]) -> None:
+def upgrade(options: SandboxOptions, version: str, nodes: tuple[str, ...]) -> None:
     """Restart the sandbox's nodes on another Kafka version.
 
     Restarts the given nodes, or all controllers and brokers, one at a time. The data and the feature levels are
     kept. An older version rolls the nodes back.
     """
-    box = find_sandbox_with_node(asked, nodes[0] if nodes else "broker-1", print_progress)
+    box = find_sandbox_with_node(options, nodes[0] if nodes else "broker-1", print_progress)
     print_change_result("\n".join(status_lines(box.upgrade(version, nodes))))

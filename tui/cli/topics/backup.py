@@ -117,7 +117,7 @@ async def _restore(target: ConnectionConfig, change: RestoreTopic, *, executes: 
             then = "the restore would be refused." if is_unsafe else "add --execute to restore the topic."
             print_plan_notes(executor, plan, then=then)
             return ExitCode.GUARDED if is_unsafe else ExitCode.DONE
-        for note in (*plan.warnings, *(refusal.sentence for refusal in plan.refusals[1:])):
+        for note in (*plan.warnings, *(refusal.message for refusal in plan.refusals[1:])):
             print_note(safe(note))
         outcome = await apply_with_progress(executor, plan, await obtain_confirmation(plan, None))
     if as_json:
@@ -153,7 +153,7 @@ def _restore_json(plan: ChangePlan, outcome: ChangeOutcome | None) -> str:
         "configs": None if create is None else dict(create.configs),
         "groups": change.selected_groups,
         "warnings": plan.warnings,
-        "refusals": [refusal.sentence for refusal in plan.refusals],
+        "refusals": [refusal.message for refusal in plan.refusals],
         "state": "planned" if outcome is None else outcome.state,
         "notes": () if outcome is None else outcome.notes,
     }

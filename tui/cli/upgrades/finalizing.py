@@ -45,12 +45,12 @@ async def _finalize(
             print_json(_plan_document(plan.change, plan))
         if executes:
             report = print_error if as_json else print_message
-            return await execute_change(cluster.operator, plan, confirmed=confirmed, tells=report)
+            return await execute_change(cluster.operator, plan, confirmed=confirmed, print_result=report)
     if not as_json:
         for line in (*plan.facts, *plan.warnings):
             print_message(line)
     for refusal in plan.refusals:
-        print_error(f"blocked: {refusal.sentence}")
+        print_error(f"blocked: {refusal.message}")
     if _blockers(plan):
         return ExitCode.GUARDED
     print_note("the controller accepts this plan. Nothing was changed; add --execute to finalize.")
@@ -58,7 +58,7 @@ async def _finalize(
 
 
 def _blockers(plan: ChangePlan) -> list[str]:
-    return [refusal.sentence for refusal in plan.refusals if refusal.guard is GuardName.UPGRADE_BLOCKER]
+    return [refusal.message for refusal in plan.refusals if refusal.guard is GuardName.UPGRADE_BLOCKER]
 
 
 def _plan_document(change: FinalizeUpgrade, plan: ChangePlan | None) -> dict[str, object]:

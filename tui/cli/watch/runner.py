@@ -107,10 +107,10 @@ async def _report_startup(watchers: Sequence[ClusterWatcher], address: Address) 
     stop the others.
     """
     await asyncio.gather(
-        *(part.has_tried.wait() for watcher in watchers for part in (watcher.sight, watcher.dispatch))
+        *(part.has_tried.wait() for watcher in watchers for part in (watcher.supervisor, watcher.dispatch))
     )
     errors = [
-        watcher.sight.bad_settings or next(iter(watcher.dispatch.errors.values()), None)
+        watcher.supervisor.bad_settings or next(iter(watcher.dispatch.errors.values()), None)
         for watcher in watchers
     ]
     if errors[0] is not None and all(errors):
@@ -119,18 +119,18 @@ async def _report_startup(watchers: Sequence[ClusterWatcher], address: Address) 
     for watcher in watchers:
         orders = watcher.orders
         if names := ", ".join(receiver.name for receiver in watcher.dispatch.receivers):
-            orders.say(f"sending alerts to {names}")
+            orders.log(f"sending alerts to {names}")
         elif not watcher.dispatch.errors:
-            orders.say("alerts are only printed. Use --alert URL to send them")
+            orders.log("alerts are only printed. Use --alert URL to send them")
         if orders.recording is not None:
-            orders.say(f"recording to {orders.recording.path}")
+            orders.log(f"recording to {orders.recording.path}")
 
 
 def _retry_authentication(watchers: Sequence[ClusterWatcher]) -> None:
     """Make every watcher retry authentication and reload its alert receivers. This handles SIGUSR1."""
     log_status(None, "retrying authentication")
     for watcher in watchers:
-        watcher.sight.retry_now()
+        watcher.supervisor.retry_now()
         watcher.dispatch.reload()
 
 
@@ -143,7 +143,7 @@ def _watch_config(target: WatchTarget, options: WatchOptions, *, is_alone: bool)
         annotate=partial(
             alert_annotations, None if target.profile is None else target.name, options=target.options
         ),
-        say=partial(log_status, target.name),
+        log=partial(log_status, target.name),
         on_alert=partial(print_alert, as_json=options.as_json),
         each_partition=options.each_partition,
         recording=None

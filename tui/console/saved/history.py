@@ -58,7 +58,7 @@ def with_history(live: TimelineSnapshot, history: Sequence[EventGroup]) -> Timel
     if not history:
         return live
     earlier = sum(group.size + group.dropped for group in history if not isinstance(group, Gap))
-    return TimelineWithHistory((*history, *live.stories), live.kept, live.dropped, live.since, earlier)
+    return TimelineWithHistory((*history, *live.groups), live.kept, live.dropped, live.since, earlier)
 
 
 def join_runs(runs: Sequence[Run], until: float) -> tuple[EventGroup, ...]:

@@ -126,7 +126,7 @@ class ConsoleMemory:
             self._started_at,
             self._saved_at,
             has_ended,
-            self._live.stories,
+            self._live.groups,
             dict(self._sorts),
             commands,
             Fingerprint.of(self._snapshot),

@@ -47,7 +47,7 @@ class SingleRecord:
         """Return the confirmation of accepted harms. Raises ConfigError to show any other."""
         for harm in harms:
             if harm not in self.harms:
-                raise ConfigError(harm.sentence)
+                raise ConfigError(harm.message)
         return confirmation.expected
 
 
@@ -63,7 +63,7 @@ class ProduceForm(FormScreen):
         self._topic = topic
         self._accepts_plain_text = self._accepts_text_key = False
         self._harms: tuple[Harm, ...] = ()
-        self.sentence = ""
+        self.message = ""
         """The confirmation message with the record's partition and offset, set after a successful send."""
         topic_state = state.newest.topics.get(topic)
         partitions = topic_state.partition_count if topic_state is not None else None
@@ -96,7 +96,7 @@ class ProduceForm(FormScreen):
         except (AdapterError, ValueError) as error:
             self._accepts_text_key |= isinstance(error, _TextKeyError)
             return FormOutcome(False, safe(str(error)))
-        self.sentence = new_record.produce_confirmation(self._topic, change.tally)
+        self.message = new_record.produce_confirmation(self._topic, change.tally)
         return FormOutcome(True)
 
     async def _schema_warning(self, record: NewRecord) -> str:
@@ -150,7 +150,7 @@ async def write(cluster: LiveCluster, change: Produce) -> None:
         raise _TextKeyError(f"{plan.change.key_warning} Send again to write it anyway.")
     placement = None if plan.refusals else plan.change.placement
     if record is not None and placement is not None and (harm := placement.harm(record)):
-        raise ConfigError(f"Enter a partition and send again. {harm.sentence}")
+        raise ConfigError(f"Enter a partition and send again. {harm.message}")
     await cluster.operator.apply(plan)
 
 

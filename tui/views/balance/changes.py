@@ -42,7 +42,7 @@ async def balance(app: DialogHost, chosen: Selection) -> None:
     """
     if app.state.feed in RUNNING:
         _show_progress(app)
-        app.say("A balance is already running.")
+        app.show_notification("A balance is already running.")
         return
     if (journal := await _find_unfinished(app)) is not None:
         await _offer_resume(app, journal)
@@ -65,7 +65,7 @@ async def cancel(app: DialogHost, chosen: Selection) -> None:
     """Open the dialog that cancels the running or unfinished balance."""
     del chosen
     if await _find_unfinished(app) is None:
-        app.say("No balance is running or unfinished.")
+        app.show_notification("No balance is running or unfinished.")
     else:
         await show_change(
             app, CancelBalance(), "Cancel the balance", "Give up", make_dialog=CancelBalanceDialog

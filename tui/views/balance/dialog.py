@@ -47,7 +47,7 @@ class BatchedRunDialog(ChangeDialog):
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         if self._run is not None and progress.stage is ChangeStage.WAITING:
-            self._run.progress = progress.sentence
+            self._run.progress = progress.message
         super()._post_progress(progress)
 
     def _notify_outcome(self, lines: tuple[Line, ...], *, succeeded: bool) -> None:

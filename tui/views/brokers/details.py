@@ -121,7 +121,7 @@ class BrokerDetails:
         """Build lines that describe how the broker's outage affects partitions and which events it has caused."""
         impact = yield from self._impact_scanner.find(state.snapshot.topics)
         lines = [(_INDENT, *line) for _, line in loss_lines(impact, width - INDENT, state.problems.problems)]
-        groups = (group for group in reversed(state.timeline.stories) if group.broker == self.broker)
+        groups = (group for group in reversed(state.timeline.groups) if group.broker == self.broker)
         group = next(groups, None)
         effects = describe_consequences(group) if group is not None and group.is_open else ""
         if effects:

@@ -215,8 +215,8 @@ class BrokersView(DetailedTableView):
     def filter_text(self) -> str:
         return (self._map if self._map.is_active else self).name_filter.text
 
-    def filter_remark(self) -> Line:
-        return self._map.name_filter.remark if self._map.is_active else super().filter_remark()
+    def filter_note(self) -> Line:
+        return self._map.name_filter.note if self._map.is_active else super().filter_note()
 
     def set_filter(self, text: str) -> None:
         """Filter the map's topics while the map is active, and otherwise the brokers."""

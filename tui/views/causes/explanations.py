@@ -56,7 +56,7 @@ TITLES: Final[Mapping[LagCause, str]] = {
     LagCause.HOT_PARTITION: "hot partition",
     LagCause.TOO_SLOW: "consumers too slow",
     LagCause.NO_MEMBERS: "no consumers",
-    LagCause.BROKER_TROUBLE: "broker problem",
+    LagCause.BROKER_PROBLEM: "broker problem",
     LagCause.REBALANCING: "stuck rebalance",
     LagCause.RECORDS_LOST: "records lost",
     LagCause.BEYOND_END: "offset beyond the log end",

@@ -25,7 +25,7 @@ _CRITICAL_CAUSES: Final = frozenset(
     {
         LagCause.RECORDS_LOST,
         LagCause.BEYOND_END,
-        LagCause.BROKER_TROUBLE,
+        LagCause.BROKER_PROBLEM,
         LagCause.NO_MEMBERS,
         LagCause.MISSING_SOURCE_TOPIC,
     }
@@ -64,7 +64,7 @@ def finding_location(finding: Finding, group: str) -> Location:
     A broker problem opens the cluster events. An open transaction opens the topic's producers, because its records
     cannot be read yet.
     """
-    if finding.cause is LagCause.BROKER_TROUBLE:
+    if finding.cause is LagCause.BROKER_PROBLEM:
         return Location(ScreenName.EVENTS)
     if finding.topic is None or finding.cause is LagCause.MISSING_SOURCE_TOPIC:
         return Location(ScreenName.GROUP, group)

@@ -134,7 +134,7 @@ class CausesView(PageTabView, DetailedTableView):
         """Poll the group once and diagnose its lag in a worker thread."""
         inspection = self._inspection  # `hide` can reset the attribute from the UI thread.
         if inspection is None or inspection.group != self._group:
-            snapshot = cluster.pictures.snapshot
+            snapshot = cluster.publisher.snapshot
             inspection = StandbyAwareInspection(
                 cluster.pool, snapshot, self._group, timeout_s=RESPONSE_TIMEOUT_S
             )
@@ -254,7 +254,7 @@ class CausesView(PageTabView, DetailedTableView):
             return (name,)
         return (name, TextRun(f"  since {self.state.times.short(began, self.state.now())}", Tone.MUTED))
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return a note about how to skip the record at which the group was stopped, or about the observation time."""
         diagnosis = self._diagnosis
         stopped = self._stuck_before_stop

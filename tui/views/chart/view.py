@@ -24,7 +24,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views.chart.footer import cursor_line, legend_line, past_lines, step_mean
 from ktui.tui.views.chart.past import ChartPast
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.tui.views.view import View
 from ktui.widgets.charts.chart_data import ChartData
 from ktui.widgets.lines.lines_panel import LinesPanel
@@ -225,7 +225,7 @@ class ChartView(View):
             runs.append(TextRun(text, Tone.ACCENT if is_active else Tone.MUTED))
         return tuple(runs)
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return the list of time ranges, with the active one highlighted."""
         runs = []
         for number, span in enumerate(self._spans):
@@ -259,7 +259,7 @@ class ChartView(View):
             case "break-down":
                 self._toggle_breakdown()
             case "export":
-                self.post_message(Say(self._export()))
+                self.post_message(ShowNotification(self._export()))
             case _:
                 super().run_command(name)
         self.update_view()

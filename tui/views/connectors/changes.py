@@ -81,8 +81,8 @@ def _immediate_command(
         app.release_keys()
         with app.progress_notification(f"{progress_label} {selected.name}…"):
             outcome = await run_on_feed(app.state.feed, plan_and_apply)
-        notify = app.say if outcome.is_done else partial(app.refuse, was_made=True)
-        notify(safe(" ".join((outcome.sentence, *outcome.notes))))
+        notify = app.show_notification if outcome.is_done else partial(app.refuse, was_made=True)
+        notify(safe(" ".join((outcome.message, *outcome.notes))))
 
     return change
 

@@ -34,7 +34,7 @@ from ktui.tui.views.connectors.view import (
 )
 from ktui.tui.views.groups import group_rows
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.widgets.tables.big_table import BigTable
@@ -314,7 +314,7 @@ class ConnectorView(TabbedView):
             if trace is not None and self.state.player is not None:
                 self.go_to_tab(ConnectorTab.TRACE)
             elif trace is not None:
-                self.post_message(Say("Searching for the failing record…"))
+                self.post_message(ShowNotification("Searching for the failing record…"))
                 self.run_worker(
                     self._open_failing_record(connector, trace),
                     group="record",
@@ -334,17 +334,19 @@ class ConnectorView(TabbedView):
                 self.state.feed, lambda cluster: _find_failing_record(cluster, connector, trace)
             )
         except AdapterError as error:
-            self.post_message(Say(safe(str(error))))
+            self.post_message(ShowNotification(safe(str(error))))
             return
         if not self.is_shown:
             return
         if failed is None:
             self.go_to_tab(ConnectorTab.TRACE)
-            self.post_message(Say("Cannot identify the failing record from the stack trace or the offsets."))
+            self.post_message(
+                ShowNotification("Cannot identify the failing record from the stack trace or the offsets.")
+            )
             return
         position = failed.place
         if not failed.is_exact:
-            self.post_message(Say("The task failed on this record or shortly after it."))
+            self.post_message(ShowNotification("The task failed on this record or shortly after it."))
         start = f"+{position.offset}"
         self.post_message(
             Navigate(Location(ScreenName.TAIL, position.topic, f"partition={position.partition}", start))
@@ -363,4 +365,4 @@ async def _find_failing_record(
     """Locate the record on which a task failed, or return None if it cannot be identified."""
     from ktui.adapters.connectors.failed_record import find_failed_record
 
-    return await find_failed_record(cluster.pool, cluster.pictures.snapshot(), connector, trace)
+    return await find_failed_record(cluster.pool, cluster.publisher.snapshot(), connector, trace)

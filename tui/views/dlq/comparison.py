@@ -46,16 +46,16 @@ _CAUSED_BY: Final = "Caused by:"
 class DeadLetterPair(NamedTuple):
     """A dead letter with its original record, or with the reason why the original is unavailable."""
 
-    letter: DeadLetter
+    dead_letter: DeadLetter
     original: Record | str
 
 
-async def read_pair(brokers: TopicAccess, topic: str, letter_id: RecordId) -> DeadLetterPair | None:
+async def read_pair(brokers: TopicAccess, topic: str, record_id: RecordId) -> DeadLetterPair | None:
     """Fetch a dead letter and its original record, or return None if the dead letter no longer exists.
 
     Raises AdapterError if the dead-letter topic cannot be read.
     """
-    partition, offset, _ = letter_id
+    partition, offset, _ = record_id
     block = await (await TopicLog.open(brokers, topic)).read_block(partition, range(offset, offset + 1))
     if not block.records:
         return None

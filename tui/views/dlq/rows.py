@@ -16,7 +16,7 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
 
-LETTER_COLUMNS: Final = (
+DEAD_LETTER_COLUMNS: Final = (
     ColumnSpec("time", "TIME", 12),
     ColumnSpec("partition", "P", 3, Align.RIGHT),
     ColumnSpec("offset", "OFFSET", 10, Align.RIGHT, min_width=7),

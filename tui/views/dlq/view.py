@@ -188,7 +188,7 @@ class DeadLettersView(DetailedTableView):
     # Rendering
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return rows.cause_columns(self._loaded_causes) if self._cause_id is None else rows.LETTER_COLUMNS
+        return rows.cause_columns(self._loaded_causes) if self._cause_id is None else rows.DEAD_LETTER_COLUMNS
 
     def build(self) -> Steps[RowModel]:
         """Build the filtered rows for the causes, or for the open cause's dead letters, incrementally."""

@@ -74,48 +74,48 @@ class FilteredEventGroups:
     `opened` maps the ID of each expanded group to the indexes of its listed events, or to None for all of them.
     """
 
-    stories: Sequence[EventGroup] = ()
+    groups: Sequence[EventGroup] = ()
     opened: Mapping[int, Sequence[int] | None] = field(default_factory=dict)
 
     @cached_property
     def positions(self) -> Mapping[int, int]:
-        """Return the index of each group in `stories`, by ID."""
-        return {group.id: index for index, group in enumerate(self.stories)}
+        """Return the index of each group in `groups`, by ID."""
+        return {group.id: index for index, group in enumerate(self.groups)}
 
-    def entry_count(self, story: EventGroup) -> int:
+    def entry_count(self, group: EventGroup) -> int:
         """Return the number of event rows below a group, which is 0 if the group is collapsed."""
-        if story.id not in self.opened:
+        if group.id not in self.opened:
             return 0
-        indexes = self.opened[story.id]
-        return story.size if indexes is None else len(indexes)
+        indexes = self.opened[group.id]
+        return group.size if indexes is None else len(indexes)
 
 
 class EventRows(NamedRows):
     """The row model of the event table: groups newest first, with each expanded group's events below it."""
 
     def __init__(
-        self, chosen: FilteredEventGroups, look: EventTimeFormat, topics: TopicMap | None = None
+        self, chosen: FilteredEventGroups, time_format: EventTimeFormat, topics: TopicMap | None = None
     ) -> None:
         self._topics = topics
         """The topics from which a shortened name must differ."""
         self.chosen = chosen
-        self._time_format = look
+        self._time_format = time_format
         self._starts: list[int] = []
         """The row indexes of the expanded groups, in ascending order."""
         self._positions: list[int] = []
         """The index of each expanded group in the list of groups, parallel to `_starts`."""
         extra = 0
-        count = len(chosen.stories)
+        count = len(chosen.groups)
         positions = sorted((chosen.positions[key] for key in chosen.opened), reverse=True)
         for position in positions:
             self._positions.append(position)
             self._starts.append(count - 1 - position + extra)
-            extra += chosen.entry_count(chosen.stories[position])
+            extra += chosen.entry_count(chosen.groups[position])
         self.count = count + extra
 
     def event_at(self, index: int) -> tuple[EventGroup, int | None]:
         """Return a row's event group and the event's index in it. The index is None for the group's own row."""
-        groups = self.chosen.stories
+        groups = self.chosen.groups
         opened = bisect_right(self._starts, index) - 1
         if opened < 0:
             return groups[len(groups) - 1 - index], None
@@ -147,7 +147,7 @@ class EventRows(NamedRows):
         position = self.chosen.positions.get(group_id) if isinstance(group_id, int) else None
         if position is None:
             return None
-        groups = self.chosen.stories
+        groups = self.chosen.groups
         row = len(groups) - 1 - position
         for other in self._positions:
             if other > position:

@@ -35,7 +35,7 @@ from ktui.tui.views.events.past_note import past_lines
 from ktui.tui.views.events.rows import FilteredEventGroups
 from ktui.tui.views.events.subjects import entry_subject, group_subject
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.tables.rows import RowModel
@@ -247,7 +247,7 @@ class EventsView(DetailedTableView):
         model = self.table.model
         if isinstance(model, events.EventRows):
             message = await asyncio.to_thread(_write_export_files, model.chosen, self.state)
-            self.post_message(Say(message))
+            self.post_message(ShowNotification(message))
 
     def _matcher(self) -> EffectMatcher:
         return EffectMatcher(self._query, self.cluster_state)
@@ -283,13 +283,13 @@ def _write_export_files(groups: events.FilteredEventGroups, state: ConsoleState)
 
 def export_summary_lines(chosen: FilteredEventGroups, times: TimeFormatter) -> Iterator[str]:
     """Yield one line of text for each event group, with its start time and summary."""
-    for group in chosen.stories:
+    for group in chosen.groups:
         yield f"{time_mark(group)}{times.full(group.started_at)}  {summarize_event_group(group)}"
 
 
 def export_json_lines(chosen: FilteredEventGroups) -> Iterator[str]:
     """Yield one JSON line for each event, as `ktui events --json` prints it. Each group's cause comes first."""
-    for group in chosen.stories:
+    for group in chosen.groups:
         if isinstance(group, Milestone) and group.origin_id in chosen.positions:
             continue  # Its events are also part of that group.
         for index in range(group.size):

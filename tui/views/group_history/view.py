@@ -191,11 +191,11 @@ class GroupHistoryView(PageTabView, TableScreen):
     def title(self) -> Line:
         return (TextRun(safe(self._group), Tone.TITLE), TextRun("  history", Tone.MUTED))
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return the table's notes and the time ranges, with the active one highlighted."""
         names = enumerate(SPANS)
         return (
-            *super().remarks(),
+            *super().status_notes(),
             tuple(
                 TextRun(f" [{name}]", Tone.ACCENT)
                 if index == self._span

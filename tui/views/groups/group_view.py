@@ -34,7 +34,7 @@ from ktui.tui.views.groups import group_rows
 from ktui.tui.views.groups.configs import GroupConfigs
 from ktui.tui.views.groups.notes import retention_lookup
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.tui.views.object_keys import IRREVERSIBLE
 from ktui.tui.views.page_tab import PageTabView
 from ktui.tui.views.tabbed_view import TabbedView
@@ -247,7 +247,7 @@ class GroupView(PageTabView, TabbedView):
             message = export_offsets(self.subject, self._detail.parts or (), self.state.now())
             if self._detail.is_partial:
                 message += ". Offsets on topics that you cannot describe are omitted."
-            self.post_message(Say(message))
+            self.post_message(ShowNotification(message))
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

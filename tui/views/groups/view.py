@@ -34,7 +34,7 @@ from ktui.tui.views.groups import rows
 from ktui.tui.views.groups.details import GroupDetailOptions, group_lines
 from ktui.tui.views.groups.notes import retention_lookup
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Navigate, OthersInSight
+from ktui.tui.views.messages import Navigate, VisibleRowsChanged
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
@@ -145,9 +145,9 @@ class GroupListView(DetailedTableView):
             snapshot, self.spark_width, self.state.snapshot.topics, self.state.problems
         )
 
-    def sort_remark(self) -> Line:
+    def sort_note(self) -> Line:
         if self._chosen_sort is not None:
-            return super().sort_remark()
+            return super().sort_note()
         return (TextRun("problems first, then running groups", Tone.MUTED),)
 
     def _problems_first(self, groups: Sequence[GroupListing]) -> Steps[Sequence[GroupListing]]:
@@ -188,7 +188,7 @@ class GroupListView(DetailedTableView):
         super().show_model(model)
         if isinstance(self.table.model, rows.GroupRows):
             self._fit_lag_column(self.table.model)
-        self.post_message(OthersInSight())
+        self.post_message(VisibleRowsChanged())
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected group."""

@@ -269,9 +269,9 @@ def _read_permissions() -> Iterator[tuple[str, str]]:
 
 def _change_permissions() -> Iterator[tuple[str, str]]:
     """Yield the main permission and a description for each change that needs a permission."""
-    for use in filter(lambda change: change.rights, documented_changes()):
+    for use in filter(lambda change: change.permissions, documented_changes()):
         # Describe is already listed with the read permissions.
-        first, *others = (grant for grant in use.rights if grant.operation is not AclOperation.DESCRIBE)
+        first, *others = (grant for grant in use.permissions if grant.operation is not AclOperation.DESCRIBE)
         permission, _, alternative = first.text.partition(", ")
         yield (
             permission,

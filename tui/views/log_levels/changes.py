@@ -17,7 +17,7 @@ from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.resources.loggers import SelectedLogger
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
-from ktui.tui.views.messages import Say
+from ktui.tui.views.messages import ShowNotification
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -33,7 +33,7 @@ async def set_level(app: DialogHost, chosen: Selection) -> None:
         return
 
     def report(message: str, is_failure: bool) -> None:
-        app.post_message(Say(message, needs_attention=is_failure))
+        app.post_message(ShowNotification(message, needs_attention=is_failure))
 
     async def prepare(cluster: LiveCluster, change: SetLogLevel) -> Change:
         """Connect the timers to this console. A level that is already temporary keeps its original level."""

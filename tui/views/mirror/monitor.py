@@ -49,7 +49,9 @@ class MirrorMonitor:
     async def check(self, cluster: LiveCluster) -> PeerReport:
         """Check both directions. Raises ConfigError if the requested profile does not exist or may not be used."""
         target = cluster.target
-        own = Side(target.name or "this cluster", cluster.pool, cluster.pictures.snapshot(), target.timeout_s)
+        own = Side(
+            target.name or "this cluster", cluster.pool, cluster.publisher.snapshot(), target.timeout_s
+        )
         if self.requested is not None and not self._may_connect:
             raise ConfigError("this console cannot connect to other clusters")
         config = await asyncio.to_thread(read_config) if self._may_connect else Config()

@@ -67,7 +67,7 @@ def event_panel(
         return Panel(with_past, key=RowLink(EVENTS))
     if not rows:
         text = "  no others" if notable_changes(facts.rates, facts.snapshot.topics) else "  none yet"
-        note = TextRun("" if facts.timeline.stories else text, Tone.MUTED)
+        note = TextRun("" if facts.timeline.groups else text, Tone.MUTED)
         return Panel((*title, note), key=RowLink(EVENTS))
     ranked = sorted(
         _cluster_events(facts, rows), key=lambda event: (not event.is_outage, -int(event.sort_at))

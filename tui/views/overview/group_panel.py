@@ -204,7 +204,7 @@ def _calm_rank(detail: GroupDetail | None) -> tuple[int, float]:
     """Rank running groups first, then those that are not loaded, then the rest, most recently stopped first."""
     if detail is None:
         return 1, 0
-    return (0, 0) if is_running(detail) else (2, -(detail.manned_at or detail.stopped_at or 0))
+    return (0, 0) if is_running(detail) else (2, -(detail.last_member_at or detail.stopped_at or 0))
 
 
 def _panel_rows(

@@ -102,6 +102,6 @@ def topic_lists(facts: OverviewFacts) -> TopicLists:
 def _failure_times(facts: OverviewFacts) -> Sequence[float]:
     return [
         group.started_at
-        for group in facts.timeline.stories[-_MAX_SCANNED_GROUPS:]
+        for group in facts.timeline.groups[-_MAX_SCANNED_GROUPS:]
         if group.head is not None and group.head.kind in _FAILURES
     ]

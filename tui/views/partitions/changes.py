@@ -57,7 +57,7 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
         scope = f" of {', '.join(map(safe, chosen.topics))}" if chosen.topics else ""
         if brokers:
             scope = f" that prefer broker {' or '.join(map(str, brokers))}"
-        app.say(
+        app.show_notification(
             f"No election is needed for partitions{scope}: every in-sync preferred replica is already the leader."
         )
         return
@@ -109,7 +109,7 @@ async def _resolve(app: DialogHost, request: Reassign) -> Change:
         placement = await run_on_feed(app.state.feed, partial(_plan, request.wanted, app.state.newest))
         moves = {move.partition: move.after for move in placement.moves}
     if notes:
-        app.say(safe(notes.pop()))
+        app.show_notification(safe(notes.pop()))
     return Reassign(
         moves,
         request.throttle,

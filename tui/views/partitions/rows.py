@@ -90,10 +90,10 @@ class PartitionRows(NamedRows, ReusableRows):
     """A table model that builds partition rows on demand from a partition index."""
 
     def __init__(
-        self, index: PartitionIndex, look: PartitionRowContext, *, is_reversed: bool = False
+        self, index: PartitionIndex, context: PartitionRowContext, *, is_reversed: bool = False
     ) -> None:
         self.index = index
-        self.context: PartitionRowContext = look
+        self.context: PartitionRowContext = context
         self._is_reversed = is_reversed
 
     @property

@@ -39,7 +39,7 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
         topics = [broker.topic]
     topics = topics or offline_topics(app.state.newest, None if broker is None else broker.id)
     if not topics:
-        app.say("No election is needed: no partition is offline.")
+        app.show_notification("No election is needed: no partition is offline.")
     elif len(topics) == 1:
         change = await finish(ElectUnclean(topics[0], chosen.partitions.get(topics[0], ())))
         await show_change(app, change, "Unclean leader election", "Elect")

@@ -109,10 +109,10 @@ class PartitionTableView(TableView):
         """Return whether unhealthy partitions come first, which they do until the user chooses an order."""
         snapshot = self.state.snapshot
         is_default = not self._has_user_sort and self.sort == ("topic", False)
-        return is_default and bool(snapshot.topics.health.troubled or lasting_stalls(snapshot))
+        return is_default and bool(snapshot.topics.health.unhealthy or lasting_stalls(snapshot))
 
-    def sort_remark(self) -> Line:
-        return (TextRun("worst first", Tone.MUTED),) if self._lists_worst_first else super().sort_remark()
+    def sort_note(self) -> Line:
+        return (TextRun("worst first", Tone.MUTED),) if self._lists_worst_first else super().sort_note()
 
     def filter_key(self) -> Hashable:
         """Return a comparable value that identifies the current partition filter, or None to list all partitions."""
@@ -320,7 +320,7 @@ class PartitionsView(PartitionTableView):
 
     def filter_key(self) -> Hashable:
         """Return a key for the problems-only filter if it is on, or None to list all partitions."""
-        return ("troubled", lasting_stalls(self.state.snapshot)) if self._problems_only else None
+        return ("unhealthy", lasting_stalls(self.state.snapshot)) if self._problems_only else None
 
     def create_selector(self) -> PartitionSelector:
         """Create a selector for the unhealthy partitions."""
@@ -337,7 +337,7 @@ class PartitionsView(PartitionTableView):
     def _non_preferred_note(self) -> Line:
         """Point to the non-preferred leaders, unless partitions have problems, which explain them."""
         health = self.state.snapshot.topics.health
-        if not health.not_preferred_leader or health.troubled or self._problems_only or self.filter_text:
+        if not health.not_preferred_leader or health.unhealthy or self._problems_only or self.filter_text:
             return ()
         text = f"   /is:{NON_PREFERRED_STATE} lists {counted(health.not_preferred_leader, 'leader')}"
         return (TextRun(text, Tone.MUTED),)
@@ -410,10 +410,10 @@ class BrokerPartitionsView(PageTabView, PartitionTableView):
             self._partition_filter = _BROKER_FILTERS.get(place.aspect or "", BrokerPartitionFilter.ALL)
         super().show_location(place)
 
-    def sort_remark(self) -> Line:
+    def sort_note(self) -> Line:
         """Describe the sort order unless it is the default, for which the arrow in the heading is enough."""
         is_default = self.sort == (self._default_column, False) and not self._is_sort_restored
-        return () if is_default else super().sort_remark()
+        return () if is_default else super().sort_note()
 
     @property
     def _default_column(self) -> str:

@@ -69,7 +69,7 @@ def sort_groups(
         state, partitions = group.health(figures.stalls)
         return -STATES_WORST_FIRST.index(state) * 1e9 + partitions
 
-    def trouble(group: TopicGroup) -> int:
+    def urgency(group: TopicGroup) -> int:
         rank = STATES_WORST_FIRST.index(group.health(figures.stalls).state)
         return min(rank, STATES_WORST_FIRST.index(State.NOT_LOADED))
 
@@ -84,7 +84,7 @@ def sort_groups(
     def key(group: TopicGroup) -> tuple[int, bool, float]:
         value = values[column](group)
         return (
-            trouble(group) if is_worst_first else 0,
+            urgency(group) if is_worst_first else 0,
             value is None,
             (1 if is_reversed else -1) * (value or 0.0),
         )

@@ -185,7 +185,7 @@ class PrefixesView(TableView):
 
     @property
     def _lists_worst_first(self) -> bool:
-        return not self._has_user_sort and bool(self.state.snapshot.topics.health.troubled)
+        return not self._has_user_sort and bool(self.state.snapshot.topics.health.unhealthy)
 
     def title(self) -> Line:
         name = by_prefix.prefix_title(self._prefix)
@@ -194,12 +194,12 @@ class PrefixesView(TableView):
         groups = f"{len(self._groups):,} {'prefix' if len(self._groups) == 1 else 'prefixes'}"
         return (*name, TextRun(f"  {len(self._grouped[1]):,} in {groups}", Tone.MUTED), *self._totals)
 
-    def sort_remark(self) -> Line:
+    def sort_note(self) -> Line:
         if self._has_user_sort or self.sort[0] != RATE:
-            return super().sort_remark()
+            return super().sort_note()
         return (TextRun("worst first" if self._lists_worst_first else "busiest first", Tone.MUTED),)
 
-    def tabs_remark(self) -> Line:
+    def tabs_note(self) -> Line:
         return by_prefix.list_tabs(ScreenName.PREFIXES)
 
     def empty_text(self, model: RowModel) -> str:

@@ -155,8 +155,8 @@ def _partition_progress_phrases(part: GroupPartition) -> Iterator[str]:
         yield f"{counted(part.lost, 'record')} lost"
     if part.lag:
         yield f"lag {number(part.lag)}"
-    if part.standing is not None:
-        yield f"no progress for {age(part.standing.for_s)}"
+    if part.stall is not None:
+        yield f"no progress for {age(part.stall.for_s)}"
     if part.member is not None:
         yield f"assigned to {safe(part.member.client_id)} at {safe(part.member.host.removeprefix('/'))}"
 

@@ -71,11 +71,11 @@ class TopicProblemContext:
 class TopicProblemRows(NamedRows):
     """A table model with one row per unhealthy topic, keyed by topic name."""
 
-    def __init__(self, index: OrderedTopics, look: TopicProblemContext) -> None:
+    def __init__(self, index: OrderedTopics, context: TopicProblemContext) -> None:
         self.index = index
-        self._states = look.states
+        self._states = context.states
         self._context = topic_table.TopicRowContext(
-            rates=RateRenderer(look.rates), readers=look.readers, stalls=look.states.stalls
+            rates=RateRenderer(context.rates), readers=context.readers, stalls=context.states.stalls
         )
 
     @property

@@ -125,14 +125,14 @@ class ProblemListRows(NamedRows):
         times: TimeFormatter,
         now: float,
         key: HintLookup,
-        put_off_until: Callable[[str], float],
+        snoozed_until: Callable[[str], float],
     ) -> None:
         self.problems = problems
         self._width = room
         self._times = times
         self._now = now
         self._key_hint = key
-        self._snoozed_until = put_off_until
+        self._snoozed_until = snoozed_until
         self._span_s = axis_span(problems, now)
         measured = problems[:_MAX_MEASURED_PROBLEMS]
         self._names = subject_names(problems)
@@ -159,7 +159,7 @@ class ProblemListRows(NamedRows):
 
     def row(self, index: int) -> Row:
         problem = self.problems[index]
-        tone = Tone.MUTED if problem.is_put_off else SEVERITY_TONE[problem.severity]
+        tone = Tone.MUTED if problem.is_snoozed else SEVERITY_TONE[problem.severity]
         cells: dict[str, TextRun | Line] = {
             "since": time_cell(_format_start_time(problem, self._times, self._now), problem.since),
             "what": TextRun(
@@ -177,7 +177,7 @@ class ProblemListRows(NamedRows):
                 tone,
                 value=None if problem.since is None else self._now - problem.since,
             ),
-            "next": self._snooze_cell(problem) if problem.is_put_off else self._next_step_cell(problem),
+            "next": self._snooze_cell(problem) if problem.is_snoozed else self._next_step_cell(problem),
         }
         symbol = TextRun(SEVERITY_SIGN[problem.severity], tone)
         return Row(problem.key, tuple(cells[column.key] for column in self.columns), sign=symbol)
@@ -204,7 +204,7 @@ class ProblemListRows(NamedRows):
             return runs
         is_order = problem.kind is ProblemKind.NO_CONTROLLER
         if first := problem.start_first:
-            may_be_running = problem.may_be_running if is_order else problem._first_may_be_running
+            may_be_running = problem.may_be_running if is_order else problem.first_may_be_running
             verb = "check" if may_be_running else "start"
             return (TextRun(f"{verb} {','.join(map(str, first[:1] if is_order else first))} first"),)
         if problem.kind is ProblemKind.NO_CONTROLLER:
@@ -234,7 +234,7 @@ def _is_plain_note(problem: Problem) -> bool:
 
 def _impact_tone(problem: Problem) -> Tone:
     """Return the tone of the impact cell, which is muted for problems that are snoozed or only informational."""
-    return Tone.MUTED if problem.is_put_off or not problem.counts else Tone.NORMAL
+    return Tone.MUTED if problem.is_snoozed or not problem.counts else Tone.NORMAL
 
 
 def _format_start_time(problem: Problem, times: TimeFormatter, now: float) -> str:

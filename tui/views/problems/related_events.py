@@ -71,7 +71,7 @@ def related_event_lines(
 def find_event_group(problem: Problem, timeline: TimelineSnapshot) -> EventGroup | None:
     """Return the newest open event group that began with the problem's broker or connector, or None."""
     about = problem.about
-    for group in islice(reversed(timeline.stories), MAX_SCANNED):
+    for group in islice(reversed(timeline.groups), MAX_SCANNED):
         if (head := group.head) is None or not group.is_open:
             continue
         is_broker = about.broker is not None and head.broker == about.broker
@@ -83,7 +83,7 @@ def find_event_group(problem: Problem, timeline: TimelineSnapshot) -> EventGroup
 
 def _event_groups_near(since: float, timeline: TimelineSnapshot) -> Iterator[EventGroup]:
     """Yield the event groups that started shortly before or at the time `since`, oldest first."""
-    for group in timeline.stories[-MAX_SCANNED:]:
+    for group in timeline.groups[-MAX_SCANNED:]:
         if since - LOOKBACK_S <= group.started_at <= since + TOLERANCE_S:
             yield group
 

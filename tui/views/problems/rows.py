@@ -166,10 +166,10 @@ class PartitionProblemContext:
 class PartitionProblemRows(NamedRows):
     """A table model with one row per unhealthy partition, keyed by `(topic, partition)`."""
 
-    def __init__(self, problems: UnhealthyPartitions, look: PartitionProblemContext) -> None:
+    def __init__(self, problems: UnhealthyPartitions, context: PartitionProblemContext) -> None:
         self.problems = problems
-        self._context = look
-        self._row_context = partition_table.PartitionRowContext(look.states)
+        self._context = context
+        self._row_context = partition_table.PartitionRowContext(context.states)
 
     @property
     def count(self) -> int:

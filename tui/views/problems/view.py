@@ -42,7 +42,7 @@ from ktui.tui.text.read_failures import MAX_FAILURE_LINES
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.tui.views.problems import by_topic as topic_problems
 from ktui.tui.views.problems import problem_rows
 from ktui.tui.views.problems import rows as problems
@@ -325,7 +325,7 @@ class ProblemsView(DetailedTableView):
                 TextRun(f"No {'affected' if self.name_filter.is_empty else 'matching'} {noun}s", Tone.TITLE),
             )
         text = counted(model.count, noun)
-        unhealthy = self.state.snapshot.topics.health.troubled
+        unhealthy = self.state.snapshot.topics.health.unhealthy
         if is_by_topic and unhealthy and self.name_filter.is_empty and self._stalls is None:
             text = f"{counted(unhealthy, 'partition')} in {text}"
         return (TextRun(text, Tone.TITLE), TextRun(self._order_note))
@@ -349,11 +349,11 @@ class ProblemsView(DetailedTableView):
         missing = f"  unknown: {format_unknown_areas(view)}" if view.not_known else ""
         return (TextRun(text, Tone.TITLE), TextRun(order), TextRun(missing, Tone.MUTED))
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return the notes next to the title, and the tables that `tab` cycles through."""
         count = len(self.state.problems.counted_problems)
         labels = _MODE_LABELS | ({ProblemTableMode.ALL: f"all {number(count)}"} if count else {})
-        return (*super().remarks(), tab_names(labels.values(), labels[self._mode]))
+        return (*super().status_notes(), tab_names(labels.values(), labels[self._mode]))
 
     def empty_text(self, model: RowModel) -> str:
         if not self.name_filter.is_empty:
@@ -406,11 +406,13 @@ class ProblemsView(DetailedTableView):
             self._switch_to(_MODES[(_MODES.index(self._mode) + TAB_STEPS[name]) % len(_MODES)])
         elif name == "put-off" and (problem := self._selected_problem) is not None:
             self.state.snooze(problem)
-            if not problem.is_put_off and problem.kind is ProblemKind.UNCLEAN_ELECTION:
-                self.post_message(Say("Dismissed until the next unclean election."))
-            elif not problem.is_put_off:
+            if not problem.is_snoozed and problem.kind is ProblemKind.UNCLEAN_ELECTION:
+                self.post_message(ShowNotification("Dismissed until the next unclean election."))
+            elif not problem.is_snoozed:
                 self.post_message(
-                    Say("Snoozed until the problem resolves or worsens. To set a time, use :snooze 2h")
+                    ShowNotification(
+                        "Snoozed until the problem resolves or worsens. To set a time, use :snooze 2h"
+                    )
                 )
         else:
             super().run_command(name)

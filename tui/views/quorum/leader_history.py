@@ -67,7 +67,7 @@ def leader_terms(timeline: TimelineSnapshot, snapshot: ClusterSnapshot) -> Seque
 
 def _leader_events(timeline: TimelineSnapshot) -> Iterator[TimelineEntry]:
     """Yield the recent events in which the controller moved or the quorum was lost or regained."""
-    for group in timeline.stories[-MAX_EVENT_GROUPS:]:
+    for group in timeline.groups[-MAX_EVENT_GROUPS:]:
         if not _LEADER_EVENT_KINDS.isdisjoint(group.counts):
             yield from (
                 part

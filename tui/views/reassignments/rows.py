@@ -119,7 +119,7 @@ def summary(seen: Sequence[ReassignmentProgress], pace: CopyRateTracker) -> str:
     return ", ".join(parts)
 
 
-def throttle_remark(throttled: ThrottleStatus) -> Line:
+def throttle_note(throttled: ThrottleStatus) -> Line:
     """Format the lowest replication throttle, or return an empty line if no broker is throttled."""
     if not throttled.brokers:
         return ()

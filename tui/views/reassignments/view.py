@@ -124,10 +124,10 @@ class ReassignmentsView(TableView):
             return (name, TextRun("  not loaded", Tone.MUTED))
         return (name, TextRun(f"  {rows.summary(self._reassignments, self._copy_rates)}", Tone.MUTED))
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return the notes next to the title, including the replication throttle if there is one."""
-        throttled = () if self._throttles is None else rows.throttle_remark(self._throttles)
-        return tuple(note for note in (throttled, *super().remarks()) if note)
+        throttled = () if self._throttles is None else rows.throttle_note(self._throttles)
+        return tuple(note for note in (throttled, *super().status_notes()) if note)
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the read failures to display, including a failure to list the reassignments."""

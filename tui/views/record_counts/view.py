@@ -146,7 +146,7 @@ class RecordCountsView(TableView):
         if older := view.account.older_than_start:
             total += f" ({older:,} older than the start time)"
         if view.stopped is StopReason.END:
-            view = replace(view, sentence=None)
+            view = replace(view, message=None)
         return (*footnote_lines(view, self._run.failure if self._run else None), (TextRun(safe(total)),))
 
     def build(self) -> Steps[RowModel]:
@@ -172,7 +172,7 @@ class RecordCountsView(TableView):
             *query_labels(spec.query),
         )
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return the sort order and the state of the count."""
         match self._snapshot.state:
             case TailState.ENDED:
@@ -181,7 +181,7 @@ class RecordCountsView(TableView):
                 state = TextRun("following", Tone.GOOD)
             case _:
                 state = TextRun(describe_search_progress(self._snapshot) or "counting", Tone.ACCENT)
-        return (*super().remarks(), (state,))
+        return (*super().status_notes(), (state,))
 
     def offered_commands(self) -> frozenset[str]:
         offered = {

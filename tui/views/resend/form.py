@@ -145,10 +145,10 @@ class CompactFieldRow(FieldRow):
         elif isinstance(self.field, LineInput):
             self.field.placeholder = placeholder
 
-    def show_error(self, sentence: str) -> None:
+    def show_error(self, message: str) -> None:
         """Show or clear the validation error, and mark the label with `~` if the value was edited."""
-        super().show_error(sentence)
-        self._note.display = bool(sentence or self.spec.hint)
+        super().show_error(message)
+        self._note.display = bool(message or self.spec.hint)
         mark = TextRun(" ~" if self.value != self.spec.value else "", Tone.ACCENT)
         self._label.show(line(self.spec.label, mark))
 
@@ -185,7 +185,7 @@ class ResendForm(FormScreen):
         self._edit_cache: tuple[Mapping[str, str], EditResult] | None = None
         self._original_panel = LinesPanel()
         self._side_panel = Vertical(self._original_panel, id="was")
-        self.sentence = ""
+        self.message = ""
         """The confirmation message that says where the record was written."""
         self.wants_new = False
         """Whether the user left this form in order to produce a new record instead."""
@@ -346,7 +346,7 @@ class ResendForm(FormScreen):
             await run_on_feed(self._state.feed, lambda cluster: write(cluster, change))
         except AdapterError as error:
             return FormOutcome(False, safe(str(error)))
-        self.sentence = produce_confirmation(edited.topic, change.tally)
+        self.message = produce_confirmation(edited.topic, change.tally)
         return FormOutcome(True)
 
 

@@ -40,6 +40,6 @@ async def send_again(app: DialogHost, chosen: Selection) -> None:
     registry = RegistryClient(url, PREFETCH_TIMEOUT_S, settings.via, settings.registry_trust) if url else None
     form = ResendForm(app.state, await create_resend_draft(record, decoder, registry), decoder)
     if await app.push_screen_wait(form) is not None:
-        app.say(form.sentence)
+        app.show_notification(form.message)
     elif form.wants_new:
         await produce(app, chosen)

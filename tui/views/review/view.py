@@ -27,7 +27,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.topic_review import describe_totals, explain
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.review import rows
 from ktui.widgets.tables.big_table import BigTable
@@ -93,7 +93,7 @@ class ReviewView(DetailedTableView):
         self._target = cluster.target
         self._set_progress("selecting topics")
         try:
-            snapshot = cluster.pictures.snapshot()
+            snapshot = cluster.publisher.snapshot()
             reviewer = TopicReviewer(
                 cluster.target, cluster.pool, snapshot, idle_ms=self._idle_ms, progress=self._set_progress
             )
@@ -113,7 +113,7 @@ class ReviewView(DetailedTableView):
         try:
             idle_ms = self._idle_ms if place.subject is None else parse_duration_ms(str(place.subject))
         except ValueError as error:
-            self.post_message(Say(f"Invalid idle time: {error}."))
+            self.post_message(ShowNotification(f"Invalid idle time: {error}."))
         else:
             if (idle_ms := max(idle_ms, _MIN_IDLE_MS)) != self._idle_ms:
                 self._idle_ms = idle_ms
@@ -188,14 +188,14 @@ class ReviewView(DetailedTableView):
             TextRun("" if review.is_complete else unknown, Tone.WARN),
         )
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return the title-line notes, including the review's age and any idle time other than the default."""
         age_s = self.reader.age_s() or 0.0
         review = self.reader.value
         notes = [f"{age(age_s)} ago"] if age_s >= _MIN_SHOWN_AGE_S else []
         if review is not None and review.idle_ms != DEFAULT_IDLE_MS:
             notes.append(f"idle: {duration_ms(review.idle_ms)}")
-        return (*super().remarks(), *((TextRun(note, Tone.MUTED),) for note in notes))
+        return (*super().status_notes(), *((TextRun(note, Tone.MUTED),) for note in notes))
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return what the last review could not read, or else the cluster's read failures."""

@@ -152,7 +152,7 @@ class StopVerdictPoller:
 
     async def _evaluate_current_snapshot(self, cluster: LiveCluster) -> StopPollResult:
         """Compute provisional verdicts from the current snapshot, or reuse them, and attach a fresh quorum state."""
-        snapshot = cluster.pictures.snapshot()
+        snapshot = cluster.publisher.snapshot()
         marks = self._marks
         result = self._snapshot_reader.value
         inputs = (snapshot, marks)
@@ -180,7 +180,7 @@ class StopVerdictPoller:
 
     def _create_check(self, cluster: LiveCluster, nodes: frozenset[int] | None) -> StopCheck:
         """Create a stop check for a set of nodes together, or for each node on its own if `nodes` is None."""
-        snapshot = cluster.pictures.snapshot
+        snapshot = cluster.publisher.snapshot
         timeout_s = cluster.target.timeout_s
         self._probes = self._probes or StopProbes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
         return StopCheck(

@@ -46,14 +46,14 @@ def _advice_points(
     """Yield the symbol, tone and text of each piece of advice for the current state of a rolling restart."""
     next_turn = restart.next
     match restart.advice:
-        case RestartAdvice.TROUBLE if (broker := _possibly_stopping_broker(restart, problems)) is not None:
+        case RestartAdvice.PROBLEM if (broker := _possibly_stopping_broker(restart, problems)) is not None:
             yield (
                 "▲",
                 Tone.WARN,
                 f"Broker {broker} is out of sync, which is expected only if it is shutting down. "
                 "Do not stop another node.",
             )
-        case RestartAdvice.TROUBLE:
+        case RestartAdvice.PROBLEM:
             yield (
                 "✕",
                 Tone.BAD,
@@ -96,7 +96,7 @@ def _possibly_stopping_broker(restart: RollingRestart, problems: Mapping[str, Pr
 
     Such a broker leaves the ISRs while Kafka still lists it as active.
     """
-    key, *others = restart.troubles
+    key, *others = restart.problem_keys
     problem = problems.get(key)
     if others or problem is None or problem.kind is not ProblemKind.BROKER_CATCHING_UP:
         return None
@@ -116,7 +116,7 @@ def _follow_up_hint(turn: NodeRestart, keys: Mapping[str, str]) -> str:
 
 def _describe_blocking_problems(restart: RollingRestart, problems: Mapping[str, Problem]) -> str:
     """Name the first problem that the restart does not explain, and count the others."""
-    titles = [problem_title(problem) for key, problem in problems.items() if key in restart.troubles]
+    titles = [problem_title(problem) for key, problem in problems.items() if key in restart.problem_keys]
     if not titles:
         return "a new problem"
     return titles[0] + (f" and {counted(len(titles) - 1, 'more problem')}" if len(titles) > 1 else "")

@@ -24,7 +24,7 @@ from ktui.tui.subject import Kind, Subject, subject_of
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.tui.views.safe_to_stop import details, rows
 from ktui.tui.views.safe_to_stop.poller import StopPollResult, StopVerdictPoller
 from ktui.tui.views.safe_to_stop.restart_advice import rolling_restart_lines
@@ -146,13 +146,15 @@ class SafeToStopView(DetailedTableView):
         if isinstance(subject, str):
             nodes, unknown = parse_node_names(subject, self.state.newest)
             if unknown:
-                self.post_message(Say(f"No broker, controller or rack is named {safe(unknown[0])}."))
+                self.post_message(
+                    ShowNotification(f"No broker, controller or rack is named {safe(unknown[0])}.")
+                )
                 nodes = set()
             self.marks = frozenset(nodes)
             self._node_to_select = min(nodes, default=None)
         else:
             self._node_to_select = subject
-        self._restart = replace(self._restart, asked_about=self._node_to_select)
+        self._restart = replace(self._restart, selected=self._node_to_select)
         self._poller.reset()
         self._poller.set_marked_nodes(self._marked_nodes)
         super().show_location(place)
@@ -244,14 +246,14 @@ class SafeToStopView(DetailedTableView):
     def title(self) -> Line:
         return (TextRun("Safe to stop?", Tone.TITLE),)
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return the title-line notes, including a reminder if the bell is enabled."""
         bell_note = (
             (TextRun("bell rings when the next node is safe to stop", Tone.ACCENT),)
             if self._should_ring
             else ()
         )
-        return tuple(note for note in (bell_note, *super().remarks()) if note)
+        return tuple(note for note in (bell_note, *super().status_notes()) if note)
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus any failure of the safe-to-stop check."""

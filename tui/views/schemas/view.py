@@ -22,7 +22,7 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Say
+from ktui.tui.views.messages import ShowNotification
 from ktui.tui.views.schemas import rows
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
@@ -210,7 +210,7 @@ class SchemasView(DetailedTableView):
                 self._pending_schema = None
                 self.state.schemas_met.discard(pending)
                 reason = cache.problems.get(pending, "it no longer belongs to any subject")
-                self.post_message(Say(f"Schema {schema} was not found: {safe(reason)}."))
+                self.post_message(ShowNotification(f"Schema {schema} was not found: {safe(reason)}."))
             return
         found = next(
             (version for version in versions if subject_topic(version.subject) == topic), versions[0]

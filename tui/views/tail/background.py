@@ -52,7 +52,7 @@ class TailSummary:
         wanted = cut_middle(safe(tail_lines.format_filter(snapshot, run.spec.filter.text)), width // 3)
         is_masked = any(self._decoder.is_masked(run.spec.topic, part) for part in RecordPart)
         matched = "" if snapshot is None else f"{number(snapshot.counts.matched)} matched"
-        state = tail_lines.state_remark(snapshot, is_following=True, newer=0, key="")
+        state = tail_lines.state_note(snapshot, is_following=True, newer=0, key="")
         room = width - text_width(wanted) - cell_width(state) - _TITLE_GAPS
         topic = safe(run.spec.topic)
         hints = self._key_hints(keys)

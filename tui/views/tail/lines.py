@@ -284,7 +284,7 @@ class RecordLines:
     """The line source of the record list, which formats a window of records on demand and caches the lines."""
 
     window: RecordWindow
-    look: TailLineFormatter
+    formatter: TailLineFormatter
     _made: dict[int, Line] = field(default_factory=dict)
 
     @property
@@ -306,12 +306,12 @@ class RecordLines:
                 return ()
             if len(self._made) >= _MAX_CACHED_LINES:
                 self._made.clear()
-            formatted = self._made[number] = self.look.line(record, self.window.get(number - 1))
+            formatted = self._made[number] = self.formatter.line(record, self.window.get(number - 1))
         return formatted
 
     def with_window(self, window: RecordWindow) -> RecordLines:
         """Return a source for a later window of the same list that shares the cached lines."""
-        return RecordLines(window, self.look, self._made)
+        return RecordLines(window, self.formatter, self._made)
 
 
 def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked: bool) -> Line:
@@ -358,7 +358,7 @@ def _describe_partitions(snapshot: TailSnapshot) -> Sequence[TextRun]:
     return (TextRun(count, Tone.MUTED),)
 
 
-def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, key: str) -> Line:
+def state_note(view: TailSnapshot | None, *, is_following: bool, newer: int, key: str) -> Line:
     """Format the tail's current state, which is shown to the right of the title.
 
     `key` is the keyboard key that resumes following.
@@ -492,12 +492,12 @@ def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line
         lines.append((TextRun(f"▲ {safe(failure)}", Tone.WARN),))
     if view is None:
         return tuple(lines)
-    if view.state is TailState.ENDED and view.sentence and failure is None:
-        lines.append((TextRun(f"▲ {safe(view.sentence)}", Tone.WARN),))
+    if view.state is TailState.ENDED and view.message and failure is None:
+        lines.append((TextRun(f"▲ {safe(view.message)}", Tone.WARN),))
     # The status line counts the other gaps.
     gaps = view.account.of_kind(*START_GAPS, *(() if view.stopped else (GapKind.UNAVAILABLE,)))
-    unsaid = [gap for gap in gaps if gap.clause not in (view.sentence or "")]
-    lines += [(TextRun(safe(gap.message), Tone.WARN),) for gap in unsaid[:2]]
+    unmentioned = [gap for gap in gaps if gap.clause not in (view.message or "")]
+    lines += [(TextRun(safe(gap.message), Tone.WARN),) for gap in unmentioned[:2]]
     if view.counts.bottleneck is not None and (backlog := describe_backlog(view, _RAISE_LIMIT)):
         lines.append((TextRun(backlog, Tone.WARN),))
     is_idle = view.state in (TailState.ENDED, TailState.WAITING) and not view.counts.behind

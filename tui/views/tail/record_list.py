@@ -130,7 +130,7 @@ class RecordList:
         shown = lines.shown
         if self.revision != view.filter_revision:
             self._replace_list(view, formatter)
-        elif isinstance(shown, RecordLines) and shown.look is formatter and layout == formatter.layout:
+        elif isinstance(shown, RecordLines) and shown.formatter is formatter and layout == formatter.layout:
             lines.show(shown.with_window(window))
         else:
             lines.show(RecordLines(window, formatter))

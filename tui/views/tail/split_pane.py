@@ -83,7 +83,9 @@ class ListAndRecord(Container):
         """Show the column headings above the list."""
         self._heading.show(heading)
 
-    def show_record(self, record: Record | None, place: str, look: RecordDisplayOptions, now: float) -> None:
+    def show_record(
+        self, record: Record | None, place: str, options: RecordDisplayOptions, now: float
+    ) -> None:
         """Show a record in the record pane, or clear the pane if `record` is None.
 
         `place` is the record's position for the title, such as `3 of 28 records`.
@@ -93,15 +95,15 @@ class ListAndRecord(Container):
         if record is None:
             self._text.show(())
         elif self.has_class("-beside"):
-            look = replace(look, width=self._terminal_size.width - self.list_width - _MARGINS)
-            self._text.show(lines_beside(record, look, now))
+            options = replace(options, width=self._terminal_size.width - self.list_width - _MARGINS)
+            self._text.show(lines_beside(record, options, now))
         else:
-            look = replace(look, width=self._terminal_size.width - _MARGINS)
-            self._text.show(lines_below(record, look, now, self._height_below - 1))
+            options = replace(options, width=self._terminal_size.width - _MARGINS)
+            self._text.show(lines_below(record, options, now, self._height_below - 1))
         title = (
             ""
             if record is None
-            else f" {cut(safe(look.decode_key(record).text), _MAX_KEY_WIDTH) or 'record'}  {place}".rstrip()
+            else f" {cut(safe(options.decode_key(record).text), _MAX_KEY_WIDTH) or 'record'}  {place}".rstrip()
             + " "
         )
         if self._record.border_title != title:

@@ -23,7 +23,7 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import MAX_TIMESTAMP_S
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.widgets.forms.form import FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
@@ -39,7 +39,9 @@ def open_trace_form(view: Widget, state: ConsoleState, decoder: Decoder, record:
     if not filters:
         reason = "has no key" if record.key is None else "has a masked key"
         view.post_message(
-            Say(f"Nothing to search for: this record {reason} and has no trace or correlation ID.")
+            ShowNotification(
+                f"Nothing to search for: this record {reason} and has no trace or correlation ID."
+            )
         )
         return
 

@@ -37,7 +37,7 @@ from ktui.tui.subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.draw_throttle import DrawThrottle
 from ktui.tui.views.keys import RECORD_FILTER_KEY_HINTS
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.tui.views.pin_changed import PinChanged
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
@@ -393,11 +393,11 @@ class TailView(View):
             title = (title[0], *query_labels(self._run.spec.query), *title[1:])
         return (*title, *search_lines.search_scope_title(self._tail))
 
-    def remarks(self) -> Sequence[Line]:
+    def status_notes(self) -> Sequence[Line]:
         """Return the note next to the title: that the filter is invalid, or else the tail's state."""
         if self._filter_error:
             return ((TextRun("invalid filter", Tone.BAD),),)
-        note = tail_lines.state_remark(
+        note = tail_lines.state_note(
             self._tail,
             is_following=self.lines.is_following,
             newer=self.lines.newer,
@@ -706,7 +706,7 @@ class TailView(View):
                 value_to_copy(record, RecordDisplayOptions(self.decoder, self.state.times))
             )
         if record is not None:
-            self.post_message(Say(tail_lines.TOO_LARGE))
+            self.post_message(ShowNotification(tail_lines.TOO_LARGE))
         return None
 
     @property
@@ -729,10 +729,14 @@ class TailView(View):
 
         if reminder := last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)
-        self.post_message(Say(f"Exporting all matches. Press {self.state.key('stop-reading')} to cancel."))
+        self.post_message(
+            ShowNotification(f"Exporting all matches. Press {self.state.key('stop-reading')} to cancel.")
+        )
         self._is_export_cancelled = False
         try:
-            self.post_message(Say(await export_matches(self.state, spec, snapshot, as_csv=as_csv)))
+            self.post_message(
+                ShowNotification(await export_matches(self.state, spec, snapshot, as_csv=as_csv))
+            )
         except asyncio.CancelledError:
             if self._is_export_cancelled:  # The user needs no reminder of that.
                 last_export().forget()

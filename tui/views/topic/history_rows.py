@@ -49,7 +49,7 @@ class HistorySearch:
         self._cache = {}
         found: list[tuple[float, int, int, EventGroup]] = []
         oldest = -inf
-        for count, group in enumerate(sorted(view.stories, key=attrgetter("last_at"), reverse=True)):
+        for count, group in enumerate(sorted(view.groups, key=attrgetter("last_at"), reverse=True)):
             if group.last_at < oldest:
                 break
             entries = cached.get(group)
@@ -89,9 +89,9 @@ class HistorySearch:
 class HistoryRows:
     """A table model that builds the rows of a topic's history on demand."""
 
-    def __init__(self, found: Sequence[HistoryMatch], look: EventTimeFormat) -> None:
+    def __init__(self, found: Sequence[HistoryMatch], time_format: EventTimeFormat) -> None:
         self.found = found
-        self._context = look
+        self._context = time_format
         self._index: dict[Hashable, int] = {
             (group.id, number): row for row, (group, number) in enumerate(found)
         }

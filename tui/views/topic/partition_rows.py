@@ -36,9 +36,9 @@ COLUMNS: Final = columns(rates.OF_PARTITIONS.narrow)
 class TopicPartitionRows:
     """A table model with one row per partition of a topic, keyed by partition index."""
 
-    def __init__(self, topic: Topic, look: PartitionRowContext, details: TopicDetails | None) -> None:
+    def __init__(self, topic: Topic, context: PartitionRowContext, details: TopicDetails | None) -> None:
         self.topic = topic
-        self._context = look
+        self._context = context
         self._details = details
 
     @property

@@ -79,7 +79,7 @@ async def _run_create_form(
         return
     created = submitted["name"].strip()
     state.refresh()
-    app.say(" ".join((form.outcome.sentence, *form.outcome.notes)))
+    app.show_notification(" ".join((form.outcome.message, *form.outcome.notes)))
     app.release_keys()
     inputs_before = app.inputs
     await _wait_for_topic(state, created)
@@ -120,7 +120,7 @@ async def produce(app: DialogHost, chosen: Selection) -> None:
         return
     form = ProduceForm(state, topic)
     if await app.push_screen_wait(form) is not None:
-        app.say(form.sentence)
+        app.show_notification(form.message)
 
 
 async def delete(app: DialogHost, chosen: Selection) -> None:

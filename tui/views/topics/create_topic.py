@@ -211,7 +211,7 @@ class CreateTopicForm(FormScreen):
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         was_waiting = self._quota_notice.is_waiting
-        text = self._quota_notice.hear(progress)
+        text = self._quota_notice.update(progress)
         if was_waiting or self._quota_notice.is_waiting:
             self.call_later(self._show_message, safe(text), Tone.WARN)
 

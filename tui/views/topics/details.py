@@ -86,7 +86,7 @@ def topic_lines(topic: Topic, around: TopicDetailContext, width: int, height: in
         ]
         if unhealthy:
             title = heading(tuple(_unhealthy_title(topic, around.readers)), width)
-            lines = partition_lines(unhealthy, around.states, width, height - 1, topic.health.troubled)
+            lines = partition_lines(unhealthy, around.states, width, height - 1, topic.health.unhealthy)
             return (title, *lines)
     chart = (
         _rate_chart_lines(topic, around, width // 2 - 2)

@@ -143,4 +143,4 @@ class EditConfigForm(FormScreen):
 
     def _config_help(self, values: Values) -> str:
         """Return the documentation of the typed config, with its current value if there is a single owner."""
-        return config_help_text(values["key"].strip(), self._known, tells_value=self._has_single_owner)
+        return config_help_text(values["key"].strip(), self._known, includes_value=self._has_single_owner)

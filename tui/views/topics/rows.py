@@ -87,7 +87,7 @@ def _unhealthy_width(snapshot: ClusterSnapshot) -> int:
         State.UNDER_MIN_ISR: health.under_min_isr,
         State.AT_MIN_ISR: health.at_min_isr,
         State.UNDER_REPLICATED: max(
-            0, health.troubled - health.offline - health.under_min_isr - health.at_min_isr
+            0, health.unhealthy - health.offline - health.under_min_isr - health.at_min_isr
         ),
         State.NOT_LOADED: health.not_loaded,
         State.ISR_UNKNOWN: health.without_replicas,
@@ -240,9 +240,9 @@ class TopicsByName:
 class TopicRows(NamedRows, ReusableRows):
     """A table model that builds topic rows on demand from a topic index."""
 
-    def __init__(self, index: TopicIndex, look: TopicRowContext) -> None:
+    def __init__(self, index: TopicIndex, context: TopicRowContext) -> None:
         self.index = index
-        self.context: TopicRowContext = look
+        self.context: TopicRowContext = context
 
     @property
     def count(self) -> int:
@@ -464,7 +464,7 @@ def _urgency(topic: Topic, stalls: Stalls | None) -> int:
     """Return 3 for an offline topic, 2 for one that cannot be written, 1 for one that is at risk, and otherwise 0."""
     if _is_unwritable(topic) or (stalls and stalls.count_in(topic.name)):
         return 3 if topic.health.offline else 2
-    return 1 if topic.health.troubled else 0
+    return 1 if topic.health.unhealthy else 0
 
 
 SORTS: Final = (rates.RATE, *(column.key for column in COLUMNS if column.key != rates.RATE))

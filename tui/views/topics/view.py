@@ -189,7 +189,7 @@ class TopicsView(DetailedTableView):
         """Return whether this is the Topics screen, rather than another screen's topic picker."""
         return self._location is not None and self._location.screen == ScreenName.TOPICS
 
-    def tabs_remark(self) -> Line:
+    def tabs_note(self) -> Line:
         return by_prefix.list_tabs(ScreenName.TOPICS) if self._has_tabs else ()
 
     def default_sort_column(self, topics: TopicMap) -> str:
@@ -241,7 +241,7 @@ class TopicsView(DetailedTableView):
         """
         topic = self.state.snapshot.topics.get(self.current_topic() or "")
         is_shown = self.detail_panel.display and self.state.player is None
-        is_read = is_shown and topic is not None and not (topic.belongs_to_kafka or topic.health.troubled)
+        is_read = is_shown and topic is not None and not (topic.belongs_to_kafka or topic.health.unhealthy)
         self._newest.choose(topic if is_read else None)
         return is_read
 
@@ -429,12 +429,12 @@ class TopicsView(DetailedTableView):
         """Return whether a marked topic still exists in the cluster."""
         return self.state.newest.topics.get(str(marked)) is not None
 
-    def sort_remark(self) -> Line:
+    def sort_note(self) -> Line:
         """Return the note that describes the current sort order."""
         if self._activity_filter is not None:
             return ()
         if self._has_user_sort or self.sort[0] != RATE:
-            return super().sort_remark()
+            return super().sort_note()
         usual = "changed first" if self._changes_first(self.state.rates) else "busiest first"
         order = "worst first" if self._lists_worst_first else usual
         return (TextRun(self._past_note() + order, Tone.MUTED),) if self.state.rates.revision else ()
@@ -443,7 +443,7 @@ class TopicsView(DetailedTableView):
     def _lists_worst_first(self) -> bool:
         snapshot = self.state.snapshot
         is_default = not (self._has_user_sort or self._activity_filter) and self.sort[0] == RATE
-        return is_default and bool(snapshot.topics.health.troubled or lasting_stalls(snapshot))
+        return is_default and bool(snapshot.topics.health.unhealthy or lasting_stalls(snapshot))
 
     def _past_note(self) -> str:
         """Say where the sparklines' past comes from, for as long as they show it and no totals need the room."""
@@ -475,9 +475,9 @@ class TopicsView(DetailedTableView):
         matcher.configs = self._configs.configs
         return matcher
 
-    def filter_remark(self) -> Line:
+    def filter_note(self) -> Line:
         gap = self._configs.gap_text()
-        return (*super().filter_remark(), *((TextRun(gap, Tone.WARN),) if gap else ()))
+        return (*super().filter_note(), *((TextRun(gap, Tone.WARN),) if gap else ()))
 
     def _topic_selector(self) -> TopicSelector | None:
         """Return the cached selector for the current filters, or None if no filter is active."""

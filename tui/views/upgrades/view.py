@@ -25,7 +25,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.upgrade import describe_cluster_state, describe_readiness
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Say
+from ktui.tui.views.messages import ShowNotification
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.upgrades import rows
 from ktui.widgets.forms.confirm import Notice
@@ -86,7 +86,7 @@ class UpgradeView(DetailedTableView):
             cluster.target, cluster.pool, cluster.controllers, cluster.zookeeper, self._set_progress
         )
         format_command = partial(format_ktui_command, target=cluster.target)
-        return await check.run(cluster.pictures.snapshot(), self._target, format_command)
+        return await check.run(cluster.publisher.snapshot(), self._target, format_command)
 
     def _set_progress(self, message: str) -> None:
         self._progress = message
@@ -104,7 +104,7 @@ class UpgradeView(DetailedTableView):
         try:
             self._target = NEWEST if place.subject is None else parse_release(str(place.subject))
         except ConfigError as error:
-            self.post_message(Say(safe(str(error))))
+            self.post_message(ShowNotification(safe(str(error))))
         self.reader.invalidate()
         super().show_location(place)
 

@@ -123,7 +123,7 @@ class ReplicationWatch:
         for topic in topics:
             self.topic_ids[topic.name] = topic.id
             self._lagging.pop(topic.name, None)
-            if topic.standing is not HealthHint.WELL and (rows := dict(_lagging_replicas(topic.table))):
+            if topic.health_hint is not HealthHint.HEALTHY and (rows := dict(_lagging_replicas(topic.table))):
                 self._lagging[topic.name] = rows
             if pace.is_over():
                 yield

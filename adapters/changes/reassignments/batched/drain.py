@@ -41,7 +41,7 @@ async def require_empty(
         lambda found: found is not UNKNOWN and found.keys().isdisjoint(moved),
     )
     hidden = await check_hidden_replicas(context.admin, broker, {topic for topic, _ in moved}.__contains__)
-    notes = [] if hidden is None else [hidden.sentence]
+    notes = [] if hidden is None else [hidden.message]
     again = suggest("partition", "reassign", "--from-broker", str(broker))
     if held is UNKNOWN:
         notes.append(

@@ -104,7 +104,7 @@ class MoveJournal:
 
     @staticmethod
     def create(
-        state_folder: Path, cluster_id: str | None, moves: Iterable[Move], settings: BatchSettings
+        state_directory: Path, cluster_id: str | None, moves: Iterable[Move], settings: BatchSettings
     ) -> MoveJournal:
         """Create the journal of a new run. Nothing is written until `run_moves` starts it.
 
@@ -114,8 +114,8 @@ class MoveJournal:
             raise ConfigError(
                 "Cannot reassign partitions in batches: the cluster does not report a cluster ID."
             )
-        path = journal_path(state_folder, cluster_id)
-        rollback = new_rollback_path(state_folder)
+        path = journal_path(state_directory, cluster_id)
+        rollback = new_rollback_path(state_directory)
         return MoveJournal(
             path=path,
             cluster_id=cluster_id,

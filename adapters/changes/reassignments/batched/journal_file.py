@@ -61,10 +61,10 @@ def unfinished_run_error(journal: MoveJournal) -> RequestError:
     return PreconditionError("UNFINISHED_RUN", f"{text} {how_to_continue()}")
 
 
-async def unfinished_run_notes(state_folder: Path, cluster_id: str | None) -> tuple[str, ...]:
+async def unfinished_run_notes(state_directory: Path, cluster_id: str | None) -> tuple[str, ...]:
     """Return a note if the cluster has an unfinished run, or if its journal cannot be read."""
     try:
-        journal = await asyncio.to_thread(find_journal, state_folder, cluster_id)
+        journal = await asyncio.to_thread(find_journal, state_directory, cluster_id)
     except ConfigError as error:
         return (str(error),)
     if journal is None:

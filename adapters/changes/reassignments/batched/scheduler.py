@@ -163,12 +163,12 @@ class MoveScheduler:
             move.partition for move in done if move.after[0] not in (move.before[0], leaders[move.partition])
         ]
         self.unelected |= await elect_leaders(self._context, to_elect)
-        undone = [
+        reverted = [
             move
             for move, verdict in verdicts
             if verdict.state is MoveState.PENDING or verdict.is_cancelled_by_others
         ]
-        self._journal.unordered |= await restore_order(self._context, undone)
+        self._journal.unordered |= await restore_order(self._context, reverted)
         unsent = []
         for move, verdict in verdicts:
             why_withdrawn = self._withdrawn.get(move.partition)

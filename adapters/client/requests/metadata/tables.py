@@ -153,7 +153,7 @@ class PartitionColumns:
         expected, indexes, *parts = [column[start:end] for column in self._columns]
         current_table = None
         if expected == parts[0]:
-            current_table = HealthHint.WELL
+            current_table = HealthHint.HEALTHY
         elif _UNDER_REPLICATED_BYTES in expected or _MINUS_ONE in parts[0]:
             current_table = HealthHint.SHORT
         if indexes == ascending(partitions):

@@ -167,7 +167,7 @@ class TopicReader:
 
     def _add_state(self, head: TopicHead, table: bytes, health_hint: HealthHint | None = None) -> None:
         """Append the state of a decoded topic to `states`."""
-        state = TopicState(head.name.decode(), head.id, head.is_internal, table, standing=health_hint)
+        state = TopicState(head.name.decode(), head.id, head.is_internal, table, health_hint=health_hint)
         self.states.append(state)
 
     def _read_end(self, head: TopicHead, position: int) -> int:

@@ -56,7 +56,7 @@ def harms(executor):
     async def harms(owner, sets=None, deletes=()) -> str:
         plan = await executor.plan(AlterConfig(owner, sets or {}, deletes))
         assert plan.confirmation.is_typed == bool(plan.harms)
-        return " ".join(harm.sentence for harm in plan.harms)
+        return " ".join(harm.message for harm in plan.harms)
 
     return harms
 
@@ -264,7 +264,7 @@ async def test_default_is_counted_in_a_bounded_number_of_partitions_and_in_prote
     fill(cluster, "payments", 0)
     plan = await executor.plan(AlterConfig(ALL, {"log.retention.ms": days(1)}))
     assert len(cluster.lookups) == 4
-    assert "in 6 partitions of orders" in plan.harms[0].sentence
+    assert "in 6 partitions of orders" in plan.harms[0].message
     assert plan.refusals == ()
 
 
@@ -376,7 +376,7 @@ async def test_name_that_no_broker_reads_needs_confirmation_and_claims_no_effect
     plan = await executor.plan(AlterConfig(owner, {key: "5"}))
     (harm,) = plan.harms
     assert (harm.kind, plan.warnings) == (HarmKind.SET_UNKNOWN_CONFIG, ())
-    assert advice in harm.sentence
+    assert advice in harm.message
     assert (await executor.apply(plan, typed=plan.confirmation.expected)).is_done
 
 

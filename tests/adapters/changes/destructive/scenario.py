@@ -76,7 +76,7 @@ class Scenario:
             return error.guard, str(error)
         except AdapterError as error:
             return error.code if isinstance(error, RequestError) and error.code else type(error), str(error)
-        return outcome.state, outcome.sentence
+        return outcome.state, outcome.message
 
     def records(self) -> dict[str, list[list[int]]]:
         return {

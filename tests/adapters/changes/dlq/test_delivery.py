@@ -91,7 +91,7 @@ def test_dlq_send_back_waits_for_a_repeat_failure_after_the_first_accepted_recor
 ) -> None:
     reject(stage, b"v0", ErrorCode.INVALID_RECORD)
     progress: list[str] = []
-    stage.apply(stage.plan(wait_s=5), lambda report: progress.append(report.sentence))
+    stage.apply(stage.plan(wait_s=5), lambda report: progress.append(report.message))
     assert "Waiting 5s" in progress[progress.index("Sent back 1 of 6.") + 1]
 
 
@@ -125,7 +125,7 @@ def test_dlq_send_back_is_incomplete_if_a_requested_record_cannot_be_sent(stage:
     assert stage.send(first=2).is_done
     outcome = stage.send()
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert outcome.sentence.endswith("1 other dead letter could not be sent.")
+    assert outcome.message.endswith("1 other dead letter could not be sent.")
 
 
 def test_dlq_send_back_suggests_disabling_transactions_if_the_coordinator_is_unavailable(

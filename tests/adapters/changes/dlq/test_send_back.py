@@ -40,7 +40,7 @@ __all__ = ["stage"]
 
 
 def test_repeated_dlq_send_back_skips_dead_letters_that_were_already_sent(stage: Stage) -> None:
-    assert stage.send(first=1).sentence == f"Sent 1 dead letter from {DLQ} back to orders."
+    assert stage.send(first=1).message == f"Sent 1 dead letter from {DLQ} back to orders."
     assert stage.seen == ALL[:1]
     assert "Not included: 1 dead letter was already sent to orders." in stage.plan().facts
     assert stage.send().is_done
@@ -163,7 +163,7 @@ def test_dead_letter_without_a_payload_is_not_sent_if_the_original_is_deleted_af
     stage.fake_cluster.put(("orders", 1), b"key", b"value")
     plan = stage.plan(only=(0, 6))
     stage.fake_cluster.logs["orders", 1].clear()
-    assert stage.apply(plan).sentence.endswith("The rest could not be sent.")
+    assert stage.apply(plan).message.endswith("The rest could not be sent.")
 
 
 def test_dlq_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) -> None:
@@ -172,7 +172,7 @@ def test_dlq_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) 
     assert stage.send(first=1).is_done
     outcome = stage.send()
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert f"but there may be more. Partition 1 of {DLQ} could not be read" in outcome.sentence
+    assert f"but there may be more. Partition 1 of {DLQ} could not be read" in outcome.message
     assert stage.seen == ALL
 
 
@@ -180,7 +180,7 @@ def test_dlq_send_back_respects_the_rate_limit(stage: Stage) -> None:
     times: list[float] = []
     stage.apply(
         stage.plan(rate=2),
-        lambda progress: "Sent back" in progress.sentence and times.append(time.monotonic()),
+        lambda progress: "Sent back" in progress.message and times.append(time.monotonic()),
     )
     assert [round(at - times[0], 1) for at in times] == [0, 0.5, 1, 1.5, 2, 2.5]
 
@@ -191,7 +191,7 @@ def test_dlq_send_back_resumes_without_gaps_or_duplicates_after_a_lost_commit_re
 ) -> None:
     stage.become_unreachable(ApiKey.END_TXN, has_effect=has_effect)
     assert ("Its transaction is ended first" in " ".join(stage.plan().warnings)) is not has_effect
-    assert stage.send().sentence.startswith(f"Sent {4 if has_effect else 6} dead letters")
+    assert stage.send().message.startswith(f"Sent {4 if has_effect else 6} dead letters")
     assert stage.seen == ALL
 
 
@@ -201,7 +201,7 @@ def test_resumed_dlq_send_back_warns_of_duplicates_if_the_last_commit_cannot_be_
     stage.become_unreachable(ApiKey.END_TXN, has_effect=True)
     stage.fake_cluster.logs["orders", 0][0].data = stage.fake_cluster.logs[DLQ, 0][0].data
     assert "The outcome of that batch is unknown, so it may be duplicated." in " ".join(stage.plan().warnings)
-    assert stage.send().sentence.startswith("Sent 6 dead letters")
+    assert stage.send().message.startswith("Sent 6 dead letters")
 
 
 def test_resuming_a_non_transactional_dlq_send_back_duplicates_only_the_interrupted_batch(
@@ -226,13 +226,13 @@ def test_dlq_send_back_plan_warns_of_duplicates_if_read_on_the_target_topic_is_d
 
 def test_dlq_send_back_aborts_a_rejected_batch_and_resends_it_on_the_next_run(stage: Stage) -> None:
     def refuse(progress: ChangeProgress) -> None:
-        if progress.sentence == "Sent back 2 of 6.":
+        if progress.message == "Sent back 2 of 6.":
             stage.fake_cluster.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
 
     outcome = stage.apply(stage.plan(), refuse)
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert "Sent 2 of 6" in outcome.sentence
-    assert "min.insync.replicas" in outcome.sentence
+    assert "Sent 2 of 6" in outcome.message
+    assert "min.insync.replicas" in outcome.message
     assert [
         read.committed for api, read in stage.fake_cluster.admin.link.changes if api is ApiKey.END_TXN
     ] == [
@@ -266,12 +266,12 @@ def test_dead_letters_with_the_same_error_are_skipped_if_the_first_resent_record
         stage.fake_cluster.fail(number, "too late")
 
     def fail_again(progress: ChangeProgress) -> None:
-        if progress.sentence == "Sent back 1 of 8.":
+        if progress.message == "Sent back 1 of 8.":
             stage.fake_cluster.fail(0)
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert "failed again, so the rest were skipped" in outcome.sentence
+    assert "failed again, so the rest were skipped" in outcome.message
     assert stage.seen == [b"v0", b"v6", b"v7"]
 
 
@@ -295,7 +295,7 @@ def test_dlq_send_back_is_incomplete_if_an_open_transaction_holds_back_some_dead
     stage.fake_cluster.logs[DLQ, 0][4].state = "open"
     outcome = stage.send(without_transactions=True)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, ALL[:4])
-    assert "an open transaction holds back 2 offsets" in outcome.sentence
+    assert "an open transaction holds back 2 offsets" in outcome.message
 
 
 @pytest.mark.parametrize(
@@ -306,14 +306,14 @@ def test_dlq_send_back_stops_after_one_record_if_an_open_transaction_blocks_the_
     stage: Stage, lasts_s: int, reason: str
 ) -> None:
     def fail_again(progress: ChangeProgress) -> None:
-        if progress.sentence == "Sent back 1 of 6.":
+        if progress.message == "Sent back 1 of 6.":
             stored = open_transaction(stage)
             asyncio.get_running_loop().call_later(lasts_s, setattr, stored, "state", "committed")
             stage.fake_cluster.fail(0)
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
-    assert reason in outcome.sentence
+    assert reason in outcome.message
 
 
 @pytest.mark.parametrize(
@@ -332,18 +332,18 @@ def test_dlq_send_back_stops_after_one_record_if_a_dlq_partition_is_unreadable(
     fake_cluster.unavailable.add((DLQ, 1))
 
     def fail_again(progress: ChangeProgress) -> None:
-        if progress.sentence == "Sent back 1 of 6.":
+        if progress.message == "Sent back 1 of 6.":
             fake_cluster.unavailable.clear()
             fake_cluster.put((DLQ, returns_to), b"k0", b"v0", connect_headers("orders", 0, 0, "X", "no"))
 
     outcome = stage.apply(plan, fail_again)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
-    assert reason in outcome.sentence
+    assert reason in outcome.message
 
 
 def test_dlq_send_back_stops_after_one_record_if_a_corrupt_batch_appears_in_the_dlq(stage: Stage) -> None:
     def fail_again(progress: ChangeProgress) -> None:
-        if progress.sentence == "Sent back 1 of 6.":
+        if progress.message == "Sent back 1 of 6.":
             stage.fake_cluster.fail(0)
             stored = stage.fake_cluster.logs[DLQ, 0][-1]
             stored.data = stored.data[:-2] + b"??"
@@ -352,7 +352,7 @@ def test_dlq_send_back_stops_after_one_record_if_a_corrupt_batch_appears_in_the_
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
     assert (
         "Cannot tell if the first record failed again: Some records in orders-dlq could not be read"
-        in outcome.sentence
+        in outcome.message
     )
 
 

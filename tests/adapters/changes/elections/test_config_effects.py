@@ -44,14 +44,14 @@ def put(admin):
 async def test_unreadable_metadata_is_not_taken_for_a_healthy_cluster(admin) -> None:
     admin.describe_topics = admin.link.versions = AsyncMock(side_effect=TIMEOUT)
     _, (refusal,) = await check_min_isr_write(admin, ALL, is_overridden=False)
-    assert "timed out" in refusal.sentence
+    assert "timed out" in refusal.message
 
 
 @pytest.mark.parametrize("leader", [-1, 0, 1])
 async def test_eligible_replica_is_a_warning_while_there_is_a_leader(admin, put, leader) -> None:
     warnings, refusals = await check_min_isr_write(admin, put(leader, (), [2], [1]), is_overridden=False)
     assert ("a-0 on broker 2" in " ".join(warnings)) is (leader != -1)
-    assert ["start broker 2," in each.sentence for each in refusals] == [True] * (leader == -1)
+    assert ["start broker 2," in each.message for each in refusals] == [True] * (leader == -1)
 
 
 @pytest.mark.parametrize("leader", [-1, 0, 1])
@@ -74,7 +74,7 @@ async def test_advice_names_only_the_brokers_that_offline_partitions_need(admin,
     response = {"topics": [{"name": "a", "partitions": rows}], "next_cursor": None}
     admin.link.set_handler(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
     _, (refusal,) = await check_min_isr_write(admin, put(-1, ()), is_overridden=False)
-    assert "start broker 5," in refusal.sentence
+    assert "start broker 5," in refusal.message
 
 
 async def test_release_without_eligible_leaders_has_none_to_lose(admin, put) -> None:

@@ -74,7 +74,7 @@ def committed(cluster, monkeypatch):
 )
 async def test_target_past_the_end_is_a_harm_if_it_skips_unread_records(executor, change, skipped):
     harms = (await executor.plan(change)).harms
-    assert [f"up to {skipped} records" in harm.sentence for harm in harms] == [True] * bool(skipped)
+    assert [f"up to {skipped} records" in harm.message for harm in harms] == [True] * bool(skipped)
 
 
 @pytest.mark.parametrize("hours", [-1, 1])

@@ -57,7 +57,7 @@ async def test_create_acls_adds_only_the_acls_that_do_not_exist(stage: Stage) ->
         "ktui acl delete --allow-principal User:alice --operation Write --topic orders"
     )
     outcome = await stage.operator.apply(plan, typed="yes")
-    assert outcome.sentence == "Created 1 ACL."
+    assert outcome.message == "Created 1 ACL."
     assert stage.groups.rules == [READ, WRITE]
     assert "these ACLs already exist" in await stage.refused(CreateAcls((READ, WRITE)))
 
@@ -237,7 +237,7 @@ async def test_acl_delete_with_the_consumer_option_succeeds_if_the_describe_acl_
     assert len(plan.facts) == 2
     assert plan.warnings[0] == "This ACL does not exist: Allow User:alice Describe on Topic orders."
     assert plan.command == f"ktui acl delete {words} --confirm User:alice"
-    assert (await stage.operator.apply(plan, typed="User:alice")).sentence == "Deleted 2 ACLs."
+    assert (await stage.operator.apply(plan, typed="User:alice")).message == "Deleted 2 ACLs."
     assert stage.groups.rules == []
 
 
@@ -269,7 +269,7 @@ async def test_deleting_an_acl_is_confirmed_with_its_principal(stage: Stage) -> 
     plan = await stage.plan(DeleteAcls((READ,)))
     assert plan.confirmation.expected == "User:alice"
     outcome = await stage.operator.apply(plan, typed="User:alice")
-    assert outcome.sentence == "Deleted 1 ACL."
+    assert outcome.message == "Deleted 1 ACL."
     assert stage.groups.rules == []
     assert "This ACL does not exist: Allow User:alice" in await stage.refused(DeleteAcls((READ,)))
 

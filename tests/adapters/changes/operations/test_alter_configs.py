@@ -57,7 +57,7 @@ async def test_bulk_config_change_updates_all_topics_in_one_request(
     topics = "--topic orders --topic payments --topic refunds"
     assert plan.command == f"ktui config set {topics} retention.ms=86400000"
     outcome = await operator_of().apply(plan, typed="yes")
-    assert (outcome.state, outcome.sentence) == (
+    assert (outcome.state, outcome.message) == (
         OutcomeState.DONE,
         "Changed 3 topics: retention.ms=1d.",
     )
@@ -72,7 +72,7 @@ async def test_bulk_config_change_is_incomplete_if_alter_configs_is_denied_on_on
     cluster.refusing = {"payments": 29}
     outcome = await operator_of().apply(plan, typed="yes")
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert outcome.sentence == "Changed 2 of 3 topics: retention.ms=1d."
+    assert outcome.message == "Changed 2 of 3 topics: retention.ms=1d."
     assert outcome.notes == (
         "Not authorized: payments was not changed. Requires AlterConfigs on topic payments.",
     )
@@ -114,7 +114,7 @@ async def test_bulk_config_change_is_reported_as_unconfirmed_if_brokers_still_sh
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     outcome = await operator_of().apply(plan, typed="yes")
     assert (outcome.is_done, outcome.notes) == (False, ())
-    assert outcome.sentence.startswith("The change to orders, ")
+    assert outcome.message.startswith("The change to orders, ")
     admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
     with pytest.raises(UnknownOutcomeError, match="The outcome for orders, ") as caught:
         await operator_of().apply(plan, typed="yes")

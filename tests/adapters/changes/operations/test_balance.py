@@ -113,7 +113,7 @@ async def test_rebalance_plan_checks_the_permissions_on_2000_topics_in_one_reque
     plan = await operator_of().plan(BalanceDisks(placement=MANY))
     assert len(admin.link.sent) == 1
     (refusal,) = plan.refusals
-    assert refusal.sentence.endswith(
+    assert refusal.message.endswith(
         f"{AclOperation.ALTER_CONFIGS} on topic topic-0, and 1,999 more permissions."
     )
     assert isinstance(plan.change, BalanceDisks)

@@ -84,7 +84,7 @@ async def test_outcome_separates_cancelled_completed_and_rejected_partitions(
     stage.admin.link.set_handler(API, respond)
     outcome = await stage.do(ALL)
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert " 5 partitions" in outcome.sentence
+    assert " 5 partitions" in outcome.message
     assert " 2 partitions had already" in outcome.notes[0]
     assert " orders-0 was not cancelled" in outcome.notes[1]
 
@@ -96,13 +96,13 @@ async def test_replicas_decide_the_outcome_after_a_lost_response(stage: Stage, r
     stage.admin.link.breaks = {API}
     stage.admin.on_change = lambda: stage.admin.put("orders", (replicas,) * 8)
     with nullcontext() if start else pytest.raises(UnknownOutcomeError):
-        assert (await stage.do(FIRST)).sentence.startswith(start)
+        assert (await stage.do(FIRST)).message.startswith(start)
 
 
 async def test_accepted_cancellation_is_incomplete_while_the_partition_still_moves(stage: Stage) -> None:
     stage.admin.takes_effect = False
     outcome = await stage.do(FIRST)
-    assert (outcome.is_done, "still reassigning 1 partition" in outcome.sentence) == (False, True)
+    assert (outcome.is_done, "still reassigning 1 partition" in outcome.message) == (False, True)
 
 
 def test_lost_response_waits_for_the_metadata_to_show_the_original_replicas(
@@ -133,7 +133,7 @@ async def test_cancellation_is_incomplete_if_reassignments_cannot_be_listed(stag
     silent = Mock(side_effect=NoResponseError("timed out"))
     stage.admin.on_change = lambda: stage.admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     outcome = await stage.do(FIRST)
-    assert (outcome.is_done, "cannot be listed" in outcome.sentence) == (False, True)
+    assert (outcome.is_done, "cannot be listed" in outcome.message) == (False, True)
 
 
 def test_cancellation_waits_until_the_partition_stops_moving(stage: Stage, cluster, monkeypatch) -> None:

@@ -60,7 +60,7 @@ def apply_change(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> 
         outcome = await operator.apply(plan, typed=plan.confirmation.expected)
         seen.extend((operation, plan, outcome))
         assert outcome.state is OutcomeState.DONE, outcome
-        return outcome.sentence
+        return outcome.message
 
     yield change
     audit = tmp_path / "audit.jsonl"
@@ -139,7 +139,7 @@ async def test_failure_of_a_new_connector_is_reported_even_if_the_creation_respo
     stub.connectors["new"]["info"]["config"] = {name: value.reveal() for name, value in NEW.items()}
     outcome = await operator.apply(plan, typed=plan.confirmation.expected)
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert outcome.sentence == "new was created and failed: no bucket orders (LoginException)"
+    assert outcome.message == "new was created and failed: no bucket orders (LoginException)"
 
 
 async def test_connector_can_be_created_in_the_stopped_state(stub: StubWorker, apply_change: Make) -> None:

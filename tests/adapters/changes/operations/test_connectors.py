@@ -106,7 +106,7 @@ async def test_resuming_a_connector_warns_that_failed_tasks_need_a_restart(
         await asyncio.sleep(0.001)
     stub.put("to-s3", "RUNNING", "FAILED")
     outcome = await making
-    assert (outcome.sentence, outcome.is_done) == ("to-s3 is resumed.", True)
+    assert (outcome.message, outcome.is_done) == ("to-s3 is resumed.", True)
     assert outcome.notes == (
         "The connector or one of its tasks has failed and will not run until it is restarted.",
     )

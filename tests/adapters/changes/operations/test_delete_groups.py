@@ -46,7 +46,7 @@ async def test_groups_that_are_still_listed_do_not_count_as_deleted(stage: Stage
     stage.groups.offsets["audit"] = {}
     stage.groups.takes_effect = False
     outcome = await stage.do(BOTH)
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Deleted 0 of 2 groups.")
+    assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, "Deleted 0 of 2 groups.")
     assert ["still listed" in note for note in outcome.notes] == [True, True]
 
 
@@ -85,5 +85,5 @@ async def test_coordinator_that_stops_responding_is_not_awaited_again_for_each_g
 
     cluster = HangingCluster()
     outcome = await delete_all(cluster, paths)
-    assert (outcome.sentence, list(cluster.groups)) == ("Deleted 1 of 4 groups.", ["b", "c", "d"])
+    assert (outcome.message, list(cluster.groups)) == ("Deleted 1 of 4 groups.", ["b", "c", "d"])
     assert unanswered == {"b"}

@@ -165,7 +165,7 @@ async def test_rejection_by_one_partition_leaves_the_deletion_incomplete(stage: 
     respond_with(stage, 0, code, 0, 0)
     outcome = await stage.do(DeleteRecords("orders", 5))
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert "in 3 of 4 partitions. Partition 1 failed" in outcome.sentence
+    assert "in 3 of 4 partitions. Partition 1 failed" in outcome.message
 
 
 @pytest.mark.parametrize(("start", "is_done"), [(499, False), (500, True), (501, True)])
@@ -253,7 +253,7 @@ async def test_leader_that_is_lost_after_planning_leaves_the_deletion_incomplete
     stage.set_partitions(partition(0, (1,)), partition(1, (0,), leader=leader))
     stage.admin.dead = {0}
     outcome = await stage.operator.apply(plan, typed="orders")
-    assert (outcome.state, reason in outcome.sentence) == (OutcomeState.INCOMPLETE, True)
+    assert (outcome.state, reason in outcome.message) == (OutcomeState.INCOMPLETE, True)
 
 
 async def test_partition_that_the_response_omits_is_unknown(stage) -> None:

@@ -91,4 +91,4 @@ async def test_interrupted_wait_for_the_quota_keeps_the_definition_of_a_topic_th
         await applying
     assert list(cluster.topics) == ["second"]
     assert any("first" in path.name for path in paths.definitions.rglob("*"))
-    assert "were not deleted" not in reports[-1].sentence
+    assert "were not deleted" not in reports[-1].message

@@ -33,7 +33,7 @@ async def test_broker_drain_is_incomplete_if_replicas_of_topics_hidden_by_acls_r
     plan = await operator.plan(OFF_2)
     assert plan.warnings[0] == REMAIN
     outcome = await operator.apply(plan, typed="yes")
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
+    assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
     assert outcome.notes == (REMAIN,)
 
 
@@ -77,7 +77,7 @@ async def test_broker_drain_is_incomplete_if_the_final_check_for_leftover_replic
     plan = await operator.plan(OFF_2)
     admin.on_change = lambda: monkeypatch.setattr(admin, "identity", silence)
     outcome = await operator.apply(plan, typed="yes")
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
+    assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
 
 
 async def test_broker_drain_succeeds_if_only_replicas_of_deleted_topics_remain_on_the_broker(

@@ -170,7 +170,7 @@ async def test_unclean_election_outcome_reports_the_data_loss(
     assert f"Bringing back broker {DOWN} with its data restores partition 0 without loss." in plan.warnings[0]
     assert "Some consumer groups could not be checked" in plan.warnings[-1]
     outcome = await operator_of().apply(plan, typed="orders")
-    assert outcome.sentence == "Broker 2 now leads orders-0. The loss is at least 30 offsets."
+    assert outcome.message == "Broker 2 now leads orders-0. The loss is at least 30 offsets."
     assert {int(read.replica_id) for api, read in admin.link.sent if api is ApiKey.LIST_OFFSETS} == {-2}
     assert [read.election_type for _, read in admin.link.changes] == [1]
 
@@ -249,7 +249,7 @@ async def test_unclean_election_reports_the_actual_leader_if_the_down_broker_ret
 
     admin.on_change = come_back
     outcome = await operator_of().apply(plan, typed="orders")
-    assert outcome.sentence == f"Broker {DOWN} now leads orders-0. {loss}"
+    assert outcome.message == f"Broker {DOWN} now leads orders-0. {loss}"
     assert "not 2 as planned" in outcome.notes[0]
 
 
@@ -301,7 +301,7 @@ async def test_election_covers_exactly_the_selected_partitions(stage: Stage, sel
         f"orders-{index} continues on broker 0 from offset 10" for index in elected[:10]
     ]
     assert (
-        ("Loss:" in outcome.notes[0]) == (f"for {len(elected)} of" in outcome.sentence) == (len(elected) > 1)
+        ("Loss:" in outcome.notes[0]) == (f"for {len(elected)} of" in outcome.message) == (len(elected) > 1)
     )
 
 
@@ -314,7 +314,7 @@ async def test_partial_election_names_the_rejected_and_the_waiting_partitions(st
     take_offline(stage, 3)
     stage.admin.link.set_handler(ApiKey.ELECT_LEADERS, respond)
     outcome = await stage.do(ElectUnclean("orders"))
-    assert (outcome.is_done, "1 of 3 partitions" in outcome.sentence) == (False, True)
+    assert (outcome.is_done, "1 of 3 partitions" in outcome.message) == (False, True)
     assert outcome.notes[0].startswith("orders-2: ")
     assert outcome.notes[1].endswith("yet for partition 1.")
 
@@ -322,7 +322,7 @@ async def test_partial_election_names_the_rejected_and_the_waiting_partitions(st
 async def test_writes_after_the_election_do_not_reduce_the_reported_loss(stage: Stage) -> None:
     cluster = with_offline_orders(stage.admin)
     stage.admin.on_change = lambda: setattr(cluster, "end", 35)
-    assert "at least 30 offsets" in (await stage.do(SEEN)).sentence
+    assert "at least 30 offsets" in (await stage.do(SEEN)).message
 
 
 @pytest.mark.parametrize(

@@ -171,11 +171,11 @@ async def test_request_is_repeated_only_if_it_reaches_nothing_new(monkeypatch, c
 def test_outcome_claims_only_what_the_coordinator_has_shown(fence, is_confirmed, expected) -> None:
     evidence = fence.evidence()
     assert evidence.is_confirmed is is_confirmed
-    assert all(part in text for part, text in zip(expected, evidence.sentences, strict=True))
+    assert all(part in text for part, text in zip(expected, evidence.messages, strict=True))
 
 
 def test_abort_in_progress_is_explained() -> None:
-    assert "is being aborted" in attempts(ABORTING, aborted=ABORTING).evidence().sentences[0]
+    assert "is being aborted" in attempts(ABORTING, aborted=ABORTING).evidence().messages[0]
 
 
 @pytest.mark.parametrize("state", ["CompleteCommit", "PrepareCommit"])

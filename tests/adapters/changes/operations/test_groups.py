@@ -73,7 +73,7 @@ async def test_every_offset_reset_mode_commits_the_requested_offsets_clamped_to_
     assert stage.admin.link.changes == []
     assert plan.facts[0] == f"orders 0   3 → {after[0]}   new lag {10 - after[0]}"
     outcome = await stage.operator.apply(plan, typed=plan.confirmation.expected)
-    assert outcome.sentence.startswith("Reset the offsets of billing in 2 partitions")
+    assert outcome.message.startswith("Reset the offsets of billing in 2 partitions")
     assert tuple(stage.offsets.values()) == after
 
 
@@ -82,7 +82,7 @@ async def test_offset_reset_plan_shows_the_target_time_with_its_time_zone(stage:
     assert plan.warnings[0] == "Target: first record at or after 1970-01-01 01:00:06 UTC+01:00."
     assert plan.command.startswith("ktui group reset billing --to-time 1970-01-01T00:00:06.000Z")
     outcome = await stage.operator.apply(plan, typed="yes")
-    assert outcome.sentence.endswith("in 2 partitions to 1970-01-01 01:00:06 UTC+01:00.")
+    assert outcome.message.endswith("in 2 partitions to 1970-01-01 01:00:06 UTC+01:00.")
 
 
 async def test_offset_reset_to_a_future_time_gets_a_warning(stage: Stage) -> None:
@@ -155,7 +155,7 @@ async def test_offset_reset_from_file_plans_only_the_offsets_that_differ(stage: 
 
 async def test_offset_reset_to_the_current_offsets_sends_no_request(stage: Stage) -> None:
     outcome = await stage.do(ResetOffsets("billing", ResetTarget.OFFSET, 3, only=(("orders", (0,)),)))
-    assert outcome.sentence == "billing is already at these offsets. Nothing was sent."
+    assert outcome.message == "billing is already at these offsets. Nothing was sent."
     assert stage.admin.link.changes == []
 
 
@@ -218,7 +218,7 @@ async def test_offset_reset_creates_a_group_that_does_not_exist_yet(
     )
     assert plan.facts == ("orders 1   none → 7   new lag 3",)
     outcome = await stage.operator.apply(plan, typed="yes")
-    assert outcome.sentence == "Reset the offsets of later in 1 partition."
+    assert outcome.message == "Reset the offsets of later in 1 partition."
     assert stage.groups.offsets["later"] == {("orders", 1): 7}
 
 
@@ -302,9 +302,9 @@ async def test_deleting_group_offsets_for_one_topic_keeps_the_offsets_for_other_
 ) -> None:
     stage.offsets["others", 0] = 1
     outcome = await stage.do(DeleteGroupOffsets("billing", ("others",)))
-    assert outcome.sentence == "Deleted 1 offset from group billing."
+    assert outcome.message == "Deleted 1 offset from group billing."
     assert stage.offsets == {("orders", 0): 3, ("orders", 1): 4}
-    assert (await stage.do(DeleteGroup("billing"))).sentence == "Deleted group billing."
+    assert (await stage.do(DeleteGroup("billing"))).message == "Deleted group billing."
     assert stage.groups.offsets == {}
 
 

@@ -65,7 +65,7 @@ async def test_bulk_topic_deletion_is_incomplete_if_one_of_the_topics_cannot_be_
 
     admin.delete = only_orders  # type: ignore[method-assign]
     outcome = await run(operator_of, BOTH)
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Deleted 1 of 2 topics.")
+    assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, "Deleted 1 of 2 topics.")
     (actual,) = outcome.notes
     assert actual.startswith("others was not deleted: ")
     assert note in actual
@@ -85,7 +85,7 @@ async def test_acl_change_is_incomplete_if_one_acl_is_refused(
     groups.refused = (ALTER,)
     groups.rules = [READ, ALTER] if isinstance(change, DeleteAcls) else [READ]
     outcome = await run(operator_of, change)
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, message)
+    assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, message)
     assert ALTER.text in outcome.notes[0]
     assert groups.rules == left
 
@@ -108,7 +108,7 @@ async def test_delete_records_reports_a_partition_with_an_unreachable_leader_as_
         admin.dead = {2}
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert outcome.sentence.startswith(f"Deleted records in 1 of 2 partitions. Partition 1 failed: {why}")
+    assert outcome.message.startswith(f"Deleted records in 1 of 2 partitions. Partition 1 failed: {why}")
     admin.dead = {1, 2}
     with pytest.raises(NoResponseError, match=r"orders was not changed\. Partition 0 failed: "):
         await operator.apply(later, typed="orders")

@@ -89,7 +89,7 @@ async def test_compacted_topic_is_not_assumed_empty_while_it_is_offline(cluster,
     cluster.configs["orders"]["cleanup.policy"] = "compact"
     place(cluster, (9,), (9,), is_offline=True)
     (harm,) = (await executor.plan(AddPartitions("orders", 2))).harms
-    assert "could not be counted" in harm.sentence
+    assert "could not be counted" in harm.message
 
 
 async def test_compacted_topic_grows_only_after_its_name_is_typed(cluster, executor):
@@ -125,7 +125,7 @@ async def test_reassignment_is_a_harm_if_a_broker_copies_much_without_a_throttle
 ):
     cluster.record_bytes = size
     plan = await executor.plan(Reassign({ORDERS: replicas}, throttle))
-    assert [effect in harm.sentence for harm in plan.harms] == [True] * bool(effect)
+    assert [effect in harm.message for harm in plan.harms] == [True] * bool(effect)
     assert plan.confirmation.expected == ("orders" if effect else "yes")
 
 

@@ -69,7 +69,7 @@ def numbered(count: int) -> list[NewRecord]:
 
 async def test_producing_many_records_writes_a_single_result_entry_to_the_audit_log(state: Producing) -> None:
     change, outcome = await state.write(Given(*numbered(1_200)))
-    assert outcome.sentence == "Wrote 1,200 records to orders."
+    assert outcome.message == "Wrote 1,200 records to orders."
     assert change.tally.landed == {0: ProduceResult(1_200, 0, 1_199)}
     assert state.results() == [("done", "Wrote 1,200 records to orders.")]
     assert len(state.audit.read_text().splitlines()) == 2
@@ -97,12 +97,12 @@ async def test_produce_stops_at_an_invalid_record_after_writing_the_earlier_reco
     change, outcome = await state.write(Given(*records))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert (
-        outcome.sentence
+        outcome.message
         == f"line 3: partition 2 does not exist: orders has 2 partitions (0 to 1). {TWO_WRITTEN}"
     )
     assert isinstance(change.tally.stopped_by, ConfigError)
     assert state.writer.stored == records[:2]
-    assert state.results() == [("incomplete", outcome.sentence)]
+    assert state.results() == [("incomplete", outcome.message)]
 
 
 async def test_produce_rejects_a_record_that_exceeds_the_max_record_size_option(
@@ -198,7 +198,7 @@ async def test_interrupted_produce_reports_how_many_records_were_written(state: 
     assert state.writer.flushes == 1
     assert change.tally.records == 3
     assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, INTERRUPTED)
-    assert state.results() == [("unknown", reports[-1].sentence)]
+    assert state.results() == [("unknown", reports[-1].message)]
     change.tally.lines = LineReport(3, unknown=(2,))
     message = operation_for(change).interruption_message(change, ChangeStage.SENT)
     assert "Line 1 is stored. Line 2 may or may not be stored." in message

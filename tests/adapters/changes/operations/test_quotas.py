@@ -74,7 +74,7 @@ async def test_setting_quotas_applies_the_new_rates_and_audits_the_old_and_new_v
     await operator.validate(plan.change)
     assert quotas.quotas[ALICE] == {PRODUCER: 5e6}
     outcome = await operator.apply(plan, typed="yes")
-    assert outcome.sentence == "Set quotas for user alice: producer rate 20 MB/s, consumer rate 5 MB/s."
+    assert outcome.message == "Set quotas for user alice: producer rate 20 MB/s, consumer rate 5 MB/s."
     assert quotas.quotas[ALICE] == requested
     line = audit_lines(paths)[0]
     assert line["subject"] == {"kind": "quota", "names": ["user alice"]}
@@ -150,7 +150,7 @@ async def test_delete_quota_removes_the_selected_keys_or_all_keys(
     assert plan.undo == "ktui quota set --user alice --producer-rate 5000000 --request-percentage 12.5"
     await operator.validate(DeleteQuota(OF_ALICE))
     outcome = await operator.apply(plan, typed="alice")
-    assert outcome.sentence == "Deleted quotas for user alice: producer rate, request percentage."
+    assert outcome.message == "Deleted quotas for user alice: producer rate, request percentage."
     assert quotas.quotas == {}
     with pytest.raises(RequestError, match="it has no quotas"):
         await operator.plan(DeleteQuota(OF_ALICE))

@@ -210,7 +210,7 @@ async def test_throttle_stays_set_after_a_reassignment_if_running_reassignments_
     admin.describe_topics = final_read  # type: ignore[method-assign]
     cluster.arrive(*ORDERS)
     outcome = await task
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
+    assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
     assert "for other reassignments. To remove it, run: ktui partition reassign" in outcome.notes[0]
     assert throttled(cluster) == {"1", "2", "3"}
 
@@ -240,7 +240,7 @@ async def test_cancelling_reassignments_is_incomplete_if_the_controller_refuses_
     cluster.kept = refused
     outcome = await run(operator, CancelReassignment({"orders": (0, 1), "others": (0,)}))
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert message in outcome.sentence
+    assert message in outcome.message
     assert len(outcome.notes) == len(refused)
     assert audit_lines(paths)[-1]["outcome"] == "incomplete"
 
@@ -259,7 +259,7 @@ async def test_cancellation_reports_an_already_completed_reassignment_even_after
     if arrives:
         cluster.arrive(*ORDERS)
     outcome = await operator.apply(plan, typed="yes")
-    assert outcome.sentence == message
+    assert outcome.message == message
     assert "connection was lost" in outcome.notes[0]
     assert [("already completed" in note) for note in outcome.notes[1:]] == [True] * arrives
     await asyncio.gather(*moving)
@@ -276,7 +276,7 @@ async def test_reassignment_cancellation_skips_partitions_that_are_not_being_rea
     cluster.moving = {OTHERS: ((3,), (1,))}
     plan = await operator.plan(both)
     assert plan.warnings[0] == "Skipping 2 partitions with no reassignment in progress."
-    assert (await operator.apply(plan, typed="yes")).sentence == "Cancelled the reassignment of 1 partition."
+    assert (await operator.apply(plan, typed="yes")).message == "Cancelled the reassignment of 1 partition."
 
 
 async def test_cancelling_reassignments_fails_if_the_controller_refuses_every_partition(
@@ -306,7 +306,7 @@ async def test_reassignment_is_incomplete_if_it_ends_with_the_replicas_unchanged
     admin.takes_effect = False
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert outcome.sentence == "Reassigned 0 partitions."
+    assert outcome.message == "Reassigned 0 partitions."
     assert outcome.notes == (
         "orders-0 has replicas 1, 2 and is no longer being reassigned. The reassignment was cancelled or "
         "never started.",
@@ -319,7 +319,7 @@ async def test_topic_deleted_during_a_reassignment_is_not_counted_as_reassigned(
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}))
     del admin.topics["orders"], cluster.moving[ORDERS]
     outcome = await task
-    assert outcome.sentence == "Reassigned 0 partitions."
+    assert outcome.message == "Reassigned 0 partitions."
     assert outcome.notes == ("orders-0 no longer exists, or you are not authorized to describe it.",)
 
 
@@ -351,8 +351,8 @@ async def test_message_after_an_interrupted_reassignment_mentions_the_throttle_a
         await task
     assert throttled(cluster)
     (rollback,) = (operator.state_directory / "rollbacks").iterdir()
-    assert f"will continue to apply it. The rollback file {rollback} " in reports[-1].sentence
-    assert "The throttle stays in place until" in reports[-1].sentence
+    assert f"will continue to apply it. The rollback file {rollback} " in reports[-1].message
+    assert "The throttle stays in place until" in reports[-1].message
 
 
 async def test_reassignment_plan_warns_that_the_new_throttle_also_applies_to_running_reassignments(
@@ -560,7 +560,7 @@ async def test_partly_rejected_reassignment_is_incomplete(operator, cluster) -> 
         operator, Reassign(dict.fromkeys((ORDERS, ("orders", 1), OTHERS), (3, 2)), waits=False)
     )
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert (" 2 partitions" in outcome.sentence, "others-0" in outcome.notes[0]) == (True, True)
+    assert (" 2 partitions" in outcome.message, "others-0" in outcome.notes[0]) == (True, True)
 
 
 async def test_rejection_of_many_moves_reports_a_throttle_that_remains(
@@ -582,7 +582,7 @@ async def test_only_the_partitions_that_arrived_count_as_reassigned(stage, monke
     monkeypatch.setattr(
         reassign, "require_empty", check := AsyncMock(side_effect=lambda _, evidence, *__: evidence)
     )
-    assert " 5 partitions" in (await stage.do(many_moves(8, drained=2))).sentence
+    assert " 5 partitions" in (await stage.do(many_moves(8, drained=2))).message
     assert check.call_args.args[2:] == (2, {("orders", index) for index in range(3, 8)})
 
 

@@ -50,7 +50,7 @@ async def test_plan_warns_if_no_voter_is_left_to_spare(stage, quorum, voters, do
     quorum.silent_ms = dict.fromkeys(down, DOWN_MS)
     plan = await stage.plan(REMOVE)
     assert ("one more voter" in " ".join(plan.warnings)) is warns
-    assert ["remove controller 102." in each.sentence for each in plan.refusals] == [True] * refusals
+    assert ["remove controller 102." in each.message for each in plan.refusals] == [True] * refusals
 
 
 @pytest.mark.parametrize("node", [3_001, 3_002, 3_003])

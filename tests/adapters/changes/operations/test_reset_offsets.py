@@ -266,4 +266,4 @@ async def test_partly_denied_reset_counts_the_offsets_and_names_the_permission(s
     )
     outcome = await stage.do(replace(LATEST, only=(("orders", None),)))
     assert not outcome.is_done
-    assert re.match(r"5 of 8 offsets.*Read on topic orders", outcome.sentence)
+    assert re.match(r"5 of 8 offsets.*Read on topic orders", outcome.message)

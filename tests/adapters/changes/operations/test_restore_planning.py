@@ -100,7 +100,7 @@ async def test_remedy_for_a_conflict_depends_on_the_target(stage, plan_restore, 
     if exists:
         stage.admin.put("copy", ((1,),))
     (refusal,) = (await plan_restore(configs=tiny)).refusals
-    assert ("config set" in refusal.sentence) == exists
+    assert ("config set" in refusal.message) == exists
 
 
 @pytest.mark.parametrize(
@@ -152,7 +152,7 @@ async def test_existing_topic_keeps_a_config_that_differs(existing, plan_restore
 async def test_topic_with_records_is_refused(stage, plan_restore) -> None:
     stage.admin.put("copy", ((1,),))
     (refusal,) = (await plan_restore()).refusals
-    assert "not empty" in refusal.sentence
+    assert "not empty" in refusal.message
 
 
 @pytest.mark.parametrize(

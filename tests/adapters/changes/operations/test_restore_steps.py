@@ -173,7 +173,7 @@ def upload(monkeypatch) -> Mock:
 def restore_to(context, tmp_path):
     async def prepare(target: RestoreTarget, **header) -> restore_steps.RestoreRun:
         path = write_backup(tmp_path / "file", [stored(0)], **header)
-        change = RestoreTopic(path, all_groups="groups" in header, target=target, state_folder=tmp_path)
+        change = RestoreTopic(path, all_groups="groups" in header, target=target, state_directory=tmp_path)
         return restore_steps.RestoreRun(context, Mock(), change.with_backup(await verify_backup(path)))
 
     return prepare
@@ -210,7 +210,7 @@ async def test_failed_upload_is_an_outcome_if_the_cluster_may_have_changed(
     evidence = await (await restore_to(target))._fill(EMPTY)
     assert evidence.is_unknown is is_unknown
     assert is_unknown or not evidence.is_complete
-    assert "Add --config" not in evidence.sentences[-1]
+    assert "Add --config" not in evidence.messages[-1]
 
 
 async def test_interrupted_restore_counts_the_records_in_flight(context, tmp_path, monkeypatch) -> None:

@@ -65,7 +65,7 @@ def operator(tmp_path: Path) -> ChangeExecutor:
 
 async def delete(operator: ChangeExecutor, change: DeleteSchema) -> str:
     plan = await operator.plan(change)
-    return (await operator.apply(plan, typed=change.subject)).sentence
+    return (await operator.apply(plan, typed=change.subject)).message
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_5_4, CONFLUENT_7], ids=lambda release: release.name)
@@ -198,7 +198,7 @@ async def test_setting_a_subjects_compatibility_level_overrides_the_global_level
     assert plan.facts == ("orders-value   BACKWARD (global level) → FULL",)
     assert "schema compatibility orders-value --set DEFAULT" in plan.undo
     outcome = await operator.apply(plan, typed="yes")
-    assert (outcome.sentence, registry.effective_compatibility("orders-value")) == (
+    assert (outcome.message, registry.effective_compatibility("orders-value")) == (
         "Set the compatibility level of orders-value to FULL.",
         "FULL",
     )
@@ -213,7 +213,7 @@ async def test_setting_compatibility_to_default_reverts_a_subject_to_the_global_
     server.rules["orders-value"] = "FULL"
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "DEFAULT"))
     outcome = await operator.apply(plan, typed="yes")
-    assert outcome.sentence == "Set the compatibility level of orders-value to the global level."
+    assert outcome.message == "Set the compatibility level of orders-value to the global level."
     assert server.rules == {None: "BACKWARD"}
 
 
@@ -290,7 +290,7 @@ async def test_global_compatibility_level_accepts_the_value_none_but_rejects_the
         "This allows any schema to be registered, including schemas that break consumers.",
     )
     outcome = await operator.apply(plan, typed="all subjects")
-    assert (outcome.sentence, server.rules) == (
+    assert (outcome.message, server.rules) == (
         "Set the compatibility level of all subjects to NONE.",
         {None: "NONE"},
     )

@@ -62,7 +62,7 @@ async def test_transaction_abort_marker_uses_the_epochs_that_the_leader_reported
     plan = await executor.plan(ABORT)
     assert "holds back 28 offsets" in plan.facts[0]
     outcome = await executor.apply(plan, typed="orders")
-    assert (outcome.sentence, outcome.notes) == ("Aborted the transaction at offset 12 of orders-0.", ())
+    assert (outcome.message, outcome.notes) == ("Aborted the transaction at offset 12 of orders-0.", ())
     ((_, request),) = fake.admin.link.changes
     (marker,) = request.markers
     assert (marker.producer_id, marker.producer_epoch, marker.coordinator_epoch) == (7, 2, sent)
@@ -127,7 +127,7 @@ async def test_alter_permission_on_the_cluster_is_enough_to_abort_a_transaction(
     assert "Cannot check your permissions" in (await operator_of().plan(ABORT)).warnings[-1]
     fake.admin.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.DESCRIBE})
     (refusal,) = (await operator_of().plan(ABORT)).refusals
-    assert refusal.sentence.endswith("Requires ClusterAction on Cluster or Alter on Cluster.")
+    assert refusal.message.endswith("Requires ClusterAction on Cluster or Alter on Cluster.")
     fake.admin.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.ALTER})
     assert (await operator_of().plan(ABORT)).refusals == ()
 
@@ -199,7 +199,7 @@ async def test_producer_fencing_is_incomplete_while_the_markers_cannot_be_delive
     executor = operator_of()
     outcome = await executor.apply(await executor.plan(FENCE), typed="payer")
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert "has not written all abort markers" in outcome.sentence
+    assert "has not written all abort markers" in outcome.message
 
 
 ABORTING = CoordinatorState(8, "PrepareAbort", (("orders", 1),), epoch=3)

@@ -56,7 +56,7 @@ async def test_new_scram_user_is_created_with_scram_sha_512(
     assert "bob has no access until an ACL grants it" in plan.warnings[0]
     assert plan.undo == "ktui user delete bob --confirm bob"
     outcome = await operator.apply(plan, typed="yes")
-    assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Created user bob.")
+    assert (outcome.state, outcome.message) == (OutcomeState.DONE, "Created user bob.")
     assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
 
 
@@ -71,7 +71,7 @@ async def test_scram_password_change_keeps_the_users_mechanism_and_iteration_cou
     )
     assert "cannot be read" in plan.undo
     outcome = await operator.apply(plan, typed="yes")
-    assert outcome.sentence == "Set the password of ann."
+    assert outcome.message == "Set the password of ann."
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
 
 
@@ -118,7 +118,7 @@ async def test_each_scram_mechanism_is_sent_in_a_separate_request(
     await plan_and_apply(operator, replace(BOB, mechanisms=BOTH))
     assert users.users["bob"] == dict.fromkeys(BOTH, (4096, NEW))
     outcome = await plan_and_apply(operator, DeleteUser("bob"))
-    assert outcome.sentence == "Deleted user bob."
+    assert outcome.message == "Deleted user bob."
     assert [api for api, _ in users.admin.link.changes] == [ALTER] * 4
 
 
@@ -143,7 +143,7 @@ async def test_scram_user_deletion_removes_all_credentials_unless_a_mechanism_is
     assert plan.kafka_command is not None
     assert plan.kafka_command.endswith("--entity-name ann --delete-config SCRAM-SHA-256")
     outcome = await operator.apply(plan, typed="ann")
-    assert outcome.sentence == "ann now has only SCRAM-SHA-512 credentials."
+    assert outcome.message == "ann now has only SCRAM-SHA-512 credentials."
     await plan_and_apply(operator, DeleteUser("ann"))
     assert users.users == {}
 

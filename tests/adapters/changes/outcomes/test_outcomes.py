@@ -113,10 +113,10 @@ async def run(name: str, directory: Path, at: Mapping[int, Fault], after: str) -
             applying = operator.apply(plan, typed=plan.confirmation.expected, report=reports.append)
             outcome = await asyncio.wait_for(applying, INTERRUPT_AFTER_S if name in PAUSING else None)
         state = outcome.state.value
-        message = " ".join((outcome.sentence, *outcome.notes))
+        message = " ".join((outcome.message, *outcome.notes))
     except TimeoutError:
-        assert reports[-2].sentence.startswith("Paused: "), reports[-2]
-        message = reports[-1].sentence
+        assert reports[-2].message.startswith("Paused: "), reports[-2]
+        message = reports[-1].message
         state = "interrupted"
     except UnknownOutcomeError as error:
         message = str(error)
@@ -256,4 +256,4 @@ def _plan_texts(plan: ChangePlan) -> list[str]:
     """Return the plan's text. `TopicImpact` is excluded because it marks unknown values with
     None.
     """
-    return [plan.request, plan.undo, *plan.facts, *plan.warnings, *(harm.sentence for harm in plan.harms)]
+    return [plan.request, plan.undo, *plan.facts, *plan.warnings, *(harm.message for harm in plan.harms)]

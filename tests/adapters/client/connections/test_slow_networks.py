@@ -79,7 +79,7 @@ async def test_request_does_not_time_out_while_its_response_is_still_arriving(si
 async def test_request_eventually_times_out_if_its_response_arrives_too_slowly(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(timeouts, "_MAX_STRETCH", 2)
+    monkeypatch.setattr(timeouts, "_MAX_EXTENSION", 2)
     monkeypatch.setattr(timeouts, "_MAX_TRANSFER_S", 0.1)
     async with pool_via_link(SlowLink(mbit=1), responding_stub(bytes(3_000_000))) as pool:
         with pytest.raises(ConnectionLostError, match="too slowly"):

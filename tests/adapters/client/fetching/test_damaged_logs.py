@@ -276,7 +276,7 @@ def test_a_broker_that_drops_each_fetch_of_a_segment_costs_only_the_rest(monkeyp
             async with stream_tail(cluster, TailSpec(TOPIC, EARLIEST, follows=False)) as (running, chunks):
                 async for _ in chunks:
                     pass
-        return running.view.places[0].trouble
+        return running.view.places[0].blocked_reason
 
     monkeypatch.setattr(cluster, "_records", drop)
     assert run_virtual(READERS["backup"](cluster), monkeypatch) == (END, set(range(END, 2 * END)))

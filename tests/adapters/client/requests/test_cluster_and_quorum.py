@@ -67,7 +67,7 @@ async def test_describe_cluster_v2_reports_fenced_brokers() -> None:
         DescribedBroker(1, "one", 9092, None),
         DescribedBroker(2, "two", 9093, "r", True),
     )
-    assert (response.cluster_id, response.tells_fenced, response.operations) == ("c", True, None)
+    assert (response.cluster_id, response.reports_fenced, response.operations) == ("c", True, None)
 
 
 @pytest.mark.parametrize("version", [0, 1])
@@ -76,7 +76,7 @@ async def test_describe_cluster_before_v2_does_not_report_fenced_brokers(version
     link = scripted(60, version, {"cluster_id": "c", "brokers": BROKERS, **permissions})
     response = await describe_cluster(link, include_operations=True)
     assert [broker.id for broker in response.brokers] == [1, 2]
-    assert (response.tells_fenced, response.operations) == (False, {AclOperation.DESCRIBE})
+    assert (response.reports_fenced, response.operations) == (False, {AclOperation.DESCRIBE})
 
 
 @pytest.mark.parametrize("version", [1, 2])

@@ -107,7 +107,7 @@ def test_advice_is_to_wait_only_if_most_voters_agree_on_a_leader(leaders, is_ele
     (problem,) = detect(leaderless(*probes)).problems
     assert (problem.about.controllers, problem.next, problem.effect.may_fail) == (
         (),
-        SuggestedAction.WAIT if is_elected else SuggestedAction.LOOK,
+        SuggestedAction.WAIT if is_elected else SuggestedAction.INVESTIGATE,
         None,
     )
 
@@ -116,14 +116,14 @@ def test_controllers_unreachable_from_this_host_are_not_counted_as_down():
     (problem,) = detect(
         leaderless(*(controller_probe(each, responds=None) for each in (101, 102, 103)))
     ).problems
-    assert (problem.next, problem.effect.may_fail) == (SuggestedAction.LOOK, None)
+    assert (problem.next, problem.effect.may_fail) == (SuggestedAction.INVESTIGATE, None)
 
 
 def test_no_controller_is_blamed_for_a_leaderless_quorum_until_the_controllers_are_probed():
     (problem,) = detect(leaderless()).problems
     assert (problem.about, problem.next, problem.effect) == (
         ProblemSubject(),
-        SuggestedAction.LOOK,
+        SuggestedAction.INVESTIGATE,
         ProblemImpact(),
     )
 
@@ -162,7 +162,7 @@ def test_advice_is_to_investigate_if_a_voter_responds_but_lags():
     probes = (controller_probe(101, responds=True), controller_probe(102, responds=True))
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102))
     (problem,) = detect(seen).problems
-    assert (problem.key, problem.next) == ("controller-missing:102", SuggestedAction.LOOK)
+    assert (problem.key, problem.next) == ("controller-missing:102", SuggestedAction.INVESTIGATE)
 
 
 def test_failed_connections_to_controllers_are_ignored_if_the_quorum_is_healthy():

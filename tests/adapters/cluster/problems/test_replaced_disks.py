@@ -223,7 +223,7 @@ def test_safe_to_stop_check_advises_promoting_an_observer_to_preserve_the_quorum
 ) -> None:
     quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), (observer,))
 
-    (verdict,) = assess_stop(cluster(ORDERS, quorum=quorum), [voters[0]], answering={1, 2, 3}).verdicts
+    (verdict,) = assess_stop(cluster(ORDERS, quorum=quorum), [voters[0]], responding={1, 2, 3}).verdicts
 
     blocks = [reason for reason in verdict.blocks if reason.kind is ReasonKind.NO_MAJORITY]
     (block,) = blocks

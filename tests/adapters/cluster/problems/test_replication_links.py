@@ -34,7 +34,7 @@ def test_broker_that_loses_several_peers_is_the_only_cause(seed: int) -> None:
 
     assert causes(snapshot) == {f"broker-isolated:{victim}": tuple(sorted(peers))}
     (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
-    assert problem.effect.partitions == snapshot.topics.health.troubled
+    assert problem.effect.partitions == snapshot.topics.health.unhealthy
     assert problem.next is SuggestedAction.CHECK_NETWORK
 
 

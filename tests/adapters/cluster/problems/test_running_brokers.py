@@ -122,7 +122,7 @@ def test_advice_is_not_to_start_a_running_broker_even_if_the_start_order_is_unkn
     ("is_hung", "step"), [(True, "check controller 101"), (False, "start controller 101")]
 )
 def test_advice_is_not_to_start_a_hung_controller(is_hung: bool, step: str) -> None:
-    probe = ControllerProbe(101, "host:9093", False, NOW - 60, _is_hung=is_hung)
+    probe = ControllerProbe(101, "host:9093", False, NOW - 60, is_hung=is_hung)
     snapshot = cluster(
         with_isr("orders"), quorum=None, controller=None, has_no_controller=True, controllers=(probe,)
     )

@@ -394,9 +394,9 @@ def test_diagnosis_reports_a_committed_offset_beyond_the_log_end() -> None:
 
 def test_unreachable_broker_is_diagnosed_as_a_cause_of_group_lag() -> None:
     trouble = BrokerIssue(3, "connection refused", NOW - 9, (TOPIC, 4))
-    found = only(group(part(4), troubles=(trouble,)))
+    found = only(group(part(4), broker_issues=(trouble,)))
     assert (found.cause, found.topic, found.partition, found.since) == (
-        LagCause.BROKER_TROUBLE,
+        LagCause.BROKER_PROBLEM,
         TOPIC,
         4,
         NOW - 9,

@@ -81,12 +81,12 @@ async def test_denied_read_of_the_offsets_topic_is_not_a_failure_to_retry(
     assert requested == ["a", "b", "c"]
 
 
-def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) -> GroupDetail:
+def detail(status: LagStatus | None, behind_s: float, stall: Stall | None) -> GroupDetail:
     member = Member("m", None, "c", "h", {"orders": (0,)})
-    part = GroupPartition(
-        "orders", 0, 5, 9, member, status=status, lag=4, behind_s=behind_s, standing=standing
+    part = GroupPartition("orders", 0, 5, 9, member, status=status, lag=4, behind_s=behind_s, stall=stall)
+    return GroupDetail(
+        "g", GroupDescription("g", "Stable", (member,), ""), (part,), None, NOW, last_member_at=NOW
     )
-    return GroupDetail("g", GroupDescription("g", "Stable", (member,), ""), (part,), None, NOW, manned_at=NOW)
 
 
 def test_commit_history_is_read_at_most_twice_per_consumer_stall() -> None:

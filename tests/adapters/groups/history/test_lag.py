@@ -37,7 +37,7 @@ class Ends:
     def __init__(self, pool: object, topics: object, keys: Iterable[TopicPartition]) -> None:
         self.keys = set(keys)
         self.found: dict[int, Mapping[TopicPartition, int]] = {}
-        self.asked = 0
+        self.lookups = 0
 
     def at(self, at_ms: int) -> Mapping[TopicPartition, int]:
         return self.found[at_ms]
@@ -55,7 +55,7 @@ class Ends:
         for at_ms in timestamps:
             if at_ms not in self.found:
                 requested = self.keys if keys is None else self.keys & set(keys)
-                self.asked += len(requested)
+                self.lookups += len(requested)
                 is_late = LATE_FROM_MS <= at_ms < LATE_TO_MS
                 self.found[at_ms] = {key: 1_000 if is_late and key[1] < 10 else 0 for key in requested}
 
@@ -77,7 +77,7 @@ async def history(
     of_all = {(TOPIC, index): commits for index in range(partitions)}
     past = GroupLog("g", of_all, (), NOW_MS - HOUR_MS, NOW_MS)
     result = await compute_history(None, TopicMap.of(topics), past, 0)  # type: ignore[arg-type]
-    return result, made[0].asked
+    return result, made[0].lookups
 
 
 @pytest.mark.parametrize("partitions", [100, 1_000, 10_000])

@@ -19,5 +19,5 @@ async def test_historical_end_offsets_of_an_idle_partition_need_only_one_lookup(
         [1, 1, 1],
         [None, 2, 3],
     ]
-    assert ends.asked == sum(at_ms >= 0 for _, _, at_ms in logs.lookups) == 7
+    assert ends.lookups == sum(at_ms >= 0 for _, _, at_ms in logs.lookups) == 7
     assert len(logs.lookups) == 7 + len(keys)  # Each partition's largest timestamp is read once.

@@ -48,7 +48,7 @@ def group(name: str, at: float, *, partitions: int = 2, is_stuck: bool = False) 
             GroupPartition(
                 "topic-1", index, committed, committed + lag, member, pace.written - pace.read,
                 LagStatus.STALLED if is_stuck else LagStatus.OK, lag, 0, 0, 400.0 if is_stuck else rng.random(), pace,
-                standing=Stall(400.0, 5.0) if is_stuck else None,
+                stall=Stall(400.0, 5.0) if is_stuck else None,
             )
         )  # fmt: skip
     seen = GroupDescription(name, "Stable", (member,), "range")
@@ -84,7 +84,7 @@ class RecordedCluster:
         elected = ControllerChanged(Stamp(SourceName.POLL, studio.now), Controller(101, 1, "quorum"))
         studio.reducer.apply([*studio.first_batch, elected])
         self.judge = ProblemDetector()
-        self.picture = ClusterState()
+        self.state = ClusterState()
         self.lived: list[tuple[float, ClusterState]] = []
 
     @property
@@ -94,12 +94,12 @@ class RecordedCluster:
     def second(self, **views: Any) -> None:
         """Record one second, with `groups` and `connectors` if they have changed."""
         studio = self.studio
-        state = replace(self.picture, snapshot=studio.reducer.snapshot, **views)
+        state = replace(self.state, snapshot=studio.reducer.snapshot, **views)
         problems = self.judge.check(state.snapshot, state.groups, state.connectors, now=studio.now)
-        self.picture = replace(state, problems=problems)
-        studio.recorder.picture(self.picture)
+        self.state = replace(state, problems=problems)
+        studio.recorder.state(self.state)
         studio.recorder.tick(SourceHealth(0.1))
-        self.lived.append((studio.now, self.picture))
+        self.lived.append((studio.now, self.state))
         studio.now += 1
 
     def close(self) -> None:

@@ -160,7 +160,7 @@ def test_recordings_replay_in_order_if_the_clock_is_set_back_between_recorder_ru
         cluster.close()
     player = Player(DirectoryTape(tmp_path))
     player.seek(player.tape.ends_at)
-    assert comparable(player.shown.groups()) == comparable(cluster.picture.groups)
+    assert comparable(player.shown.groups()) == comparable(cluster.state.groups)
 
 
 @pytest.mark.parametrize("harm", ["deleted", "overwritten"])
@@ -175,7 +175,7 @@ def test_replay_reports_and_skips_a_deleted_or_overwritten_recording_file(tmp_pa
         middle.write_text("something else")
     player = Player(tape)
     player.play_until(tape.ends_at)
-    assert comparable(player.shown.groups()) == comparable(cluster.picture.groups)
+    assert comparable(player.shown.groups()) == comparable(cluster.state.groups)
     assert gaps(player) == [f"{middle.name} cannot be read"]
     assert middle.name in (tape.damage or "")
 
@@ -209,7 +209,7 @@ def test_recording_resumes_once_a_full_disk_has_space_again(
     cluster.close()
     player = Player(DirectoryTape(tmp_path))
     player.seek(player.tape.ends_at)
-    assert (comparable(player.shown.groups()), len(gaps(player))) == (comparable(cluster.picture.groups), 1)
+    assert (comparable(player.shown.groups()), len(gaps(player))) == (comparable(cluster.state.groups), 1)
 
 
 def test_an_invalid_recording_directory_is_rejected(tmp_path: Path) -> None:

@@ -105,4 +105,4 @@ async def test_tail_says_how_many_records_matched_when_it_stops_at_the_record_li
 ) -> None:
     run = TailContext(TailSpec("t", max_records=most), RecordBuffer(1 << 20, None))
     await run.deliver([Record("t", 0, n, 1, TimestampType.CREATE, b"k", b"v") for n in range(3)])
-    assert (run.matched, run.sentence) == (most, message)
+    assert (run.matched, run.message) == (most, message)

@@ -15,7 +15,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
 from ktui.tui.cli.records.tail_json import summary_document
 from ktui.tui.cli.records.tail_notes import LiveNotes
-from ktui.tui.views.tail.lines import footnote_lines, state_remark
+from ktui.tui.views.tail.lines import footnote_lines, state_note
 from ktui.widgets.text.cells import plain
 from tests.support.clusters.log_cluster import BROKERS, LogCluster
 from tests.support.virtual_time import run_virtual
@@ -58,7 +58,7 @@ def test_tail_retries_until_restarted_brokers_have_loaded_the_topic(
         await asyncio.sleep(120)
         assert (tail.view.stopped, tail.view.is_complete) == (None, False)
         assert "may still be starting" in str(tail.view.why_incomplete)
-        assert plain(state_remark(tail.view, is_following=True, newer=0, key="f")) == "retrying"
+        assert plain(state_note(tail.view, is_following=True, newer=0, key="f")) == "retrying"
         cluster.topics, cluster.topic_ids = stored
         cluster.topics["t"][0].append([(b"k", b"after")])
         await asyncio.sleep(5)
@@ -150,7 +150,7 @@ def test_tail_detects_a_quickly_recreated_topic_on_a_cluster_without_topic_ids(
         cluster.create("t")[0].append([(b"k", b"skipped"), (b"k", b"read")])
         await asyncio.sleep(5)
         assert tail.view.stopped is StopReason.DELETED
-        assert "recreated" in str(tail.view.sentence)
+        assert "recreated" in str(tail.view.message)
 
     with_tail(scenario, monkeypatch, has_topic_ids=False)
 

@@ -34,8 +34,8 @@ async def test_tail_from_a_start_time_fails_if_records_have_no_timestamps() -> N
     run.cursors[0] = PartitionCursor(0, leader=1)
     await look_up_starts(run, LogCluster().pool, OldTopic())  # type: ignore[arg-type]
     assert run.stopped is StopReason.FAILED
-    assert run.sentence is not None
-    assert run.sentence.startswith("The records in old have no timestamps")
+    assert run.message is not None
+    assert run.message.startswith("The records in old have no timestamps")
 
 
 async def positioned_at(at_ms: int, cluster: LogCluster) -> TailContext:

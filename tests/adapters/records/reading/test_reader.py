@@ -110,7 +110,7 @@ async def test_tail_fails_if_the_filter_regex_times_out(text: str, monkeypatch: 
     data = batch([SampleRecord(0, 1, long, b'{"a": "%s"}' % long, [("h", long)])])
     await scan_all(reader, await process(reader, fetch_response(data), cursor))
     assert run.stopped is StopReason.FAILED
-    assert "is too slow on a text of" in str(run.sentence)
+    assert "is too slow on a text of" in str(run.message)
 
 
 async def test_tail_retries_a_timed_out_regex_search_and_misses_no_match(
@@ -179,7 +179,7 @@ async def test_hung_fetch_can_be_abandoned_without_causing_a_partition_error() -
         await asyncio.sleep(0)
     ended.set()
     assert await asyncio.wait_for(fetching, PATIENCE_S) is None
-    assert (reader.requested, cursor.trouble) == ((), None)
+    assert (reader.requested, cursor.blocked_reason) == ((), None)
 
 
 async def test_tail_ignores_a_fetch_response_from_the_former_partition_leader() -> None:
@@ -205,7 +205,7 @@ async def test_tail_discards_records_fetched_before_its_positions_were_reset() -
 async def test_tail_looks_up_the_leader_again_if_the_broker_is_unreachable() -> None:
     run, cursor, reader = single_partition_reader()
     await reader.read()
-    assert cursor.trouble == "h:1: connect: connection refused"
+    assert cursor.blocked_reason == "h:1: connect: connection refused"
     assert (cursor.needs_leader, cursor.holder, cursor.failures) == (True, None, 1)
     assert run.stopped is None
     assert reader._claim_partitions() == []
@@ -226,7 +226,7 @@ async def test_fetch_error_code_determines_whether_tail_resets_the_offset_or_loo
     reader._claim_partitions()
     assert await process(reader, fetch_response(error=code), cursor) == []
     assert (cursor.is_out_of_range, cursor.needs_leader) == (is_out_of_range, not is_out_of_range)
-    assert cursor.trouble is not None
+    assert cursor.blocked_reason is not None
     assert run.wake.is_set()
 
 
@@ -234,7 +234,7 @@ async def test_tail_fails_and_names_the_read_permission_if_the_fetch_is_denied()
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     await process(reader, fetch_response(error=ErrorCode.TOPIC_AUTHORIZATION_FAILED), cursor)
-    assert (run.stopped, run.sentence) == (StopReason.FAILED, "needs Read on topic t")
+    assert (run.stopped, run.message) == (StopReason.FAILED, "needs Read on topic t")
     assert isinstance(run.error, AuthorizationError)
 
 

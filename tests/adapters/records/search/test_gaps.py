@@ -107,7 +107,7 @@ def test_search_is_incomplete_if_an_open_transaction_blocks_some_records(
     log.append([(KEY, b"paid")])
     _, view = search(cluster, monkeypatch)
     assert (view.topics_without_matches, view.counts.held_back, view.is_complete) == ((), 2, False)
-    assert "payments, 2 offsets in partition 0 are blocked by an open transaction" in str(view.sentence)
+    assert "payments, 2 offsets in partition 0 are blocked by an open transaction" in str(view.message)
 
 
 def test_search_finds_the_records_of_a_transaction_that_commits_during_the_search(

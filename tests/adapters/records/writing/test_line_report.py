@@ -34,7 +34,7 @@ def test_advice_selects_exactly_the_lines_that_are_not_known_to_be_stored(seed: 
     stored, unwritten, unknown = (
         [line for line in LINES if states[line - 1] == state] for state in ("stored", "unwritten", "unknown")
     )
-    text = " ".join(LineReport.of(stored[-1], unwritten, unknown).saved(tmp_path / "my state").sentences())
+    text = " ".join(LineReport.of(stored[-1], unwritten, unknown).saved(tmp_path / "my state").messages())
     (command,) = re.findall("`(.*)`", text)
     data = "".join(f"{line}\n" for line in LINES)
     selected = subprocess.check_output(["sh", "-c", command], input=data, text=True, timeout=30)
@@ -44,7 +44,7 @@ def test_advice_selects_exactly_the_lines_that_are_not_known_to_be_stored(seed: 
 
 def test_advice_admits_its_duplicates_if_the_lines_cannot_be_saved(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    *_, advice = LineReport.of(9, [4], []).saved(tmp_path / "file").sentences()
+    *_, advice = LineReport.of(9, [4], []).saved(tmp_path / "file").messages()
     assert advice.endswith("`tail -n +4`. That duplicates the stored records of lines 4 to 9.")
 
 

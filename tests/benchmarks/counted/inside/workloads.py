@@ -36,7 +36,7 @@ def metadata_log(topics):
     health = reducer.snapshot.topics.health
     del log, state, storm
     yield
-    (group,) = reducer.timeline.view.stories
+    (group,) = reducer.timeline.view.groups
     assert group.counts[EventKind.ISR_SHRANK] == health.under_replicated == changes > 0
 
 
@@ -51,7 +51,7 @@ def fault_history(faults):
     for number in range(faults):
         cluster.fault(number)
     yield
-    assert len(cluster.picture.timeline.stories) >= faults
+    assert len(cluster.state.timeline.groups) >= faults
 
 
 def metrics_response(groups):

@@ -133,5 +133,5 @@ def test_status_lists_unhealthy_partitions_in_order_of_severity() -> None:
 
 def test_status_lists_the_twenty_worst_partitions_without_visiting_every_partition() -> None:
     snapshot = without_broker_2(large(1_000, 20))
-    assert snapshot.topics.health.troubled  # Cache the count, which all callers share.
+    assert snapshot.topics.health.unhealthy  # Cache the count, which all callers share.
     assert calls_of(lambda: status_lines(snapshot, limit=20)) < snapshot.topics.partition_count

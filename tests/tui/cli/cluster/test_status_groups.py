@@ -99,7 +99,7 @@ async def test_group_that_stopped_minutes_before_the_check_is_listed(
     monkeypatch, stopped_s, expected
 ) -> None:
     unread = part(member=None, status=LagStatus.STOPPED, behind_s=600)
-    group = replace(detail("dead", unread, members=()), manned_at=None, read_at=NOW)
+    group = replace(detail("dead", unread, members=()), last_member_at=None, read_at=NOW)
     log = GroupCommitPatterns({}, last_active=LastActive(NOW - stopped_s, None))
     monkeypatch.setattr(GroupReader, "details", AsyncMock(return_value={"dead": group}))
     monkeypatch.setattr(CommitPatternReader, "__call__", AsyncMock(return_value=log))

@@ -96,7 +96,7 @@ def test_balance_only_prints_its_plan_if_the_execute_flag_is_omitted(
     assert "nothing was changed" in err
     assert "\r" not in err
     assert (cluster.started, cluster.throttles, cluster.audit(), cluster.journal()) == ([], {}, [], None)
-    assert {path.name for path in cluster.state_folder.glob("*")} <= {"ktui.log"}
+    assert {path.name for path in cluster.state_directory.glob("*")} <= {"ktui.log"}
 
 
 def test_balance_json_and_saved_plan_file_contain_the_same_reassignments(
@@ -145,7 +145,7 @@ def test_resumed_balance_shows_the_bytes_to_move_as_unknown_if_a_partition_size_
     async def save_journal() -> None:
         moves = [Move(("orders", 0), (1, 2), (4, 2), None)]
         async with open_journal(
-            MoveJournal.create(cluster.state_folder, cluster.cluster_id, moves, BatchSettings(10**6))
+            MoveJournal.create(cluster.state_directory, cluster.cluster_id, moves, BatchSettings(10**6))
         ):
             pass
 

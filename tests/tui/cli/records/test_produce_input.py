@@ -77,7 +77,7 @@ async def test_likely_mistake_is_reported_once_before_the_first_record(
     items = [item async for item in records if item]
     harms = [item for item in items if isinstance(item, tuple)]
     assert harms == items[:1] if option else not harms
-    assert all(option in harm.sentence for (harm,) in harms)
+    assert all(option in harm.message for (harm,) in harms)
     assert [record.number for item in items[len(harms) :] for record in item] == [
         *range(1, len(data.splitlines()) + 1)
     ]
@@ -91,7 +91,7 @@ async def test_later_mistake_is_reported_before_its_line(
     check = ProduceCheck("orders", TopicSchemas(subjects), lines)
     records = InputRecords(lines, Mock(side_effect=[data, b""]), check=check)
     first, (harm,), second, *_ = [item async for item in records if item]
-    assert ([*first.numbers], harm.sentence[:7], second.numbers[0]) == ([1], "line 2:", 2)
+    assert ([*first.numbers], harm.message[:7], second.numbers[0]) == ([1], "line 2:", 2)
 
 
 @pytest.mark.parametrize("data", [b"a\x04\x04", b"a\r\x04"])

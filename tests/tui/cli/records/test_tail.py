@@ -161,7 +161,7 @@ def view(**given: Any) -> TailSnapshot:
         "evidence": PartitionerEvidence("murmur2", 600, 550, 4),
         "places": places,
         "stopped": StopReason.END,
-        "sentence": "All records were read.",
+        "message": "All records were read.",
         **given,
     }
     return TailSnapshot(**whole)
@@ -198,7 +198,7 @@ def test_text_summary_of_a_tail_says_how_much_was_read_and_why_reading_stopped()
         counts=TailCounts(lost=7),
         evidence=PartitionerEvidence(why_all="few keys"),
         stopped=None,
-        sentence=None,
+        message=None,
     )
     assert tail_text.tail_summary(other, StopReason.INTERRUPT) == (
         "scanned 0, matched 0, lost 7, 1 of 6 partitions (few keys), 0 bytes. Interrupted."

@@ -23,7 +23,7 @@ from tests.support.clusters.log_cluster import LogCluster
 from tests.support.virtual_time import run_virtual
 
 HEALTHY = TailSnapshot(TailSpec("orders"))
-FAILING = replace(HEALTHY, places=[PartitionPosition(2, 0, 0, 0, is_read=True, trouble="refused")])
+FAILING = replace(HEALTHY, places=[PartitionPosition(2, 0, 0, 0, is_read=True, blocked_reason="refused")])
 
 
 def test_tail_reports_each_notice_only_once() -> None:
@@ -67,7 +67,9 @@ def test_tail_warns_about_an_open_transaction_only_if_the_last_stable_offset_is_
 
 def test_tail_reports_a_second_unreadable_partition_while_the_first_is_still_unreadable() -> None:
     notes = LiveNotes()
-    both = replace(FAILING, places=[*FAILING.places, PartitionPosition(3, 0, 0, 0, True, trouble="refused")])
+    both = replace(
+        FAILING, places=[*FAILING.places, PartitionPosition(3, 0, 0, 0, True, blocked_reason="refused")]
+    )
     views = [FAILING, FAILING, both, FAILING, both, both, both, FAILING, both, both]
     taken = [" ".join(notes.take(view, 5 * step)) for step, view in enumerate(views)]
     reported = {step: text.split()[3] for step, text in enumerate(taken) if text}

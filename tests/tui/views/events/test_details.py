@@ -12,7 +12,7 @@ TIME_FORMAT = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 1_041.0)
 
 
 def lines(scripted: ScriptedCluster, height: int) -> list[str]:
-    shown = event_group_lines(scripted.reducer.timeline.view.stories[-1], TIME_FORMAT, 80, height)
+    shown = event_group_lines(scripted.reducer.timeline.view.groups[-1], TIME_FORMAT, 80, height)
     return [plain(line).rstrip(" ─") for line in shown]
 
 
@@ -50,6 +50,6 @@ def test_event_details_wrap_a_long_topic_name_instead_of_truncating_it() -> None
     name = "long." * 20 + "end"
     scripted.load(topic("orders"))
     scripted.apply(scripted.topics(topic(name)))
-    shown = entry_lines(scripted.reducer.timeline.view.stories[-1].entry(0), TIME_FORMAT, 80)
+    shown = entry_lines(scripted.reducer.timeline.view.groups[-1].entry(0), TIME_FORMAT, 80)
     assert max(len(plain(line)) for line in shown) <= 80
     assert name in "".join(plain(line).strip() for line in shown)

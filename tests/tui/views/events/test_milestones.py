@@ -25,7 +25,7 @@ def timeline() -> TimelineSnapshot:
 
 def rows_of(timeline: TimelineSnapshot, broker: int | None = None, opened: tuple[int, ...] = ()) -> EventRows:
     chosen = run_steps_sync(EventGroupFilter(NameFilter(), broker).select(timeline, opened))
-    return EventRows(chosen, EventTimeFormat(TimeFormatter(is_utc=True), timeline.stories[-1].last_at))
+    return EventRows(chosen, EventTimeFormat(TimeFormatter(is_utc=True), timeline.groups[-1].last_at))
 
 
 def texts(rows: EventRows) -> list[str]:

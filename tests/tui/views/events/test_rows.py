@@ -76,14 +76,14 @@ def test_event_groups_are_listed_newest_first_on_one_line_each() -> None:
 
 def test_expanded_event_group_lists_its_entries_with_the_cause_first() -> None:
     view = cluster_with_events(1).reducer.timeline.view
-    model = rows(view, opened={view.stories[0].id})
+    model = rows(view, opened={view.groups[0].id})
     assert texts(model)[:4] == [
         "broker 2|joined",
         "broker 2 down|2 leaders moved, 6 ISR shrinks|ongoing 1h",
         "broker 2|down",
         "a-1|leader 2 → 1  epoch 1",
     ]
-    assert model.count == 2 + view.stories[0].size
+    assert model.count == 2 + view.groups[0].size
 
 
 def test_event_for_stale_zookeeper_data_includes_the_reason() -> None:
@@ -112,7 +112,7 @@ def test_every_event_row_can_be_looked_up_by_its_row_key(seed: int) -> None:
 
 def test_event_filter_keeps_only_the_events_that_match_the_topic_or_broker_name() -> None:
     view = cluster_with_events(3).reducer.timeline.view
-    storm = view.stories[0].id
+    storm = view.groups[0].id
     assert texts(rows(view, "new-1")) == ["new-1|topic created  3 partitions, RF 3"]
     assert [line.split("|")[0] for line in texts(rows(view, "~^b$", {storm}))][1:] == [
         "b-1",
@@ -122,17 +122,17 @@ def test_event_filter_keeps_only_the_events_that_match_the_topic_or_broker_name(
     ]
     assert texts(rows(view, "nothing")) == []
     assert [line.split("|")[0] for line in texts(rows(view, "!new"))] == ["broker 2", "broker 2 down"]
-    assert len(texts(rows(view, "broker 2", {storm}))) == 2 + view.stories[0].size
+    assert len(texts(rows(view, "broker 2", {storm}))) == 2 + view.groups[0].size
 
 
 def test_broker_filter_keeps_only_that_brokers_event_groups() -> None:
     view = cluster_with_events(3).reducer.timeline.view
     chosen = _result(EventGroupFilter(NameFilter(), broker=2).select(view, set()))
-    assert [event_group.head for event_group in chosen.stories] == [
-        view.stories[0].head,
-        view.stories[0].back,
+    assert [event_group.head for event_group in chosen.groups] == [
+        view.groups[0].head,
+        view.groups[0].back,
     ]
-    assert _result(EventGroupFilter(NameFilter(), broker=3).select(view, set())).stories == []
+    assert _result(EventGroupFilter(NameFilter(), broker=3).select(view, set())).groups == []
 
 
 def test_title_shows_how_many_events_are_stored_and_how_many_were_dropped() -> None:
@@ -146,12 +146,12 @@ def test_title_shows_how_many_events_are_stored_and_how_many_were_dropped() -> N
 
 def test_events_can_be_filtered_by_their_exact_time() -> None:
     view = cluster_with_events(3).reducer.timeline.view
-    event_group = view.stories[-1]
+    event_group = view.groups[-1]
     clock = TIME_FORMAT.times.clock(event_group.started_at)
-    assert _result(
-        EventGroupFilter(NameFilter(clock[:8])).select(view, set(), TIME_FORMAT.times)
-    ).stories == [event_group]
-    assert not _result(EventGroupFilter(NameFilter(clock[:2])).select(view, set(), TIME_FORMAT.times)).stories
+    assert _result(EventGroupFilter(NameFilter(clock[:8])).select(view, set(), TIME_FORMAT.times)).groups == [
+        event_group
+    ]
+    assert not _result(EventGroupFilter(NameFilter(clock[:2])).select(view, set(), TIME_FORMAT.times)).groups
 
 
 def test_events_table_shows_the_full_event_text_at_eighty_columns() -> None:

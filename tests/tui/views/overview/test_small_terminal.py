@@ -57,7 +57,7 @@ async def test_healthy_cluster_shows_at_least_eight_topics(count: int, has_stop:
 
 async def test_lagging_group_the_controller_and_a_stop_are_each_named_once() -> None:
     late = detail(GROUP, part(0, 5, 900, status=LagStatus.WARNING, behind_s=900.0))
-    details = {GROUP: replace(late, manned_at=late.read_at), "calm": detail("calm", part(0, 9, 9))}
+    details = {GROUP: replace(late, last_member_at=late.read_at), "calm": detail("calm", part(0, 9, 9))}
     async with console(combined()) as ui:
         ui.feed.publish(groups=view(listed(GROUP), listed("calm"), details=details))
         await ui.move(traffic(a=0).with_changes({"topic-a": STOP}))
@@ -126,10 +126,10 @@ async def test_failover_after_a_broker_died_is_shown_although_it_was_reported_fi
     scripted.apply(scripted.brokers(1, 3))
     scripted.wait(20)
     timeline = scripted.reducer.timeline.view
-    failover, outage = timeline.stories
-    stories = failover, replace(outage, started_at=failover.started_at - 3)
+    failover, outage = timeline.groups
+    groups = failover, replace(outage, started_at=failover.started_at - 3)
     async with console(without_broker_2(kraft(TOPICS))) as ui:
-        ui.feed.publish(timeline=replace(timeline, stories=stories))
+        ui.feed.publish(timeline=replace(timeline, groups=groups))
         await ui.move(traffic())
         assert "broker 2 down" in ui.text
         assert "controller 101 → 102" in ui.text
@@ -162,7 +162,9 @@ async def test_election_is_advised_once_the_broker_is_in_sync_even_beside_a_prob
     late = detail(GROUP, part(0, 5, 900, status=LagStatus.WARNING, behind_s=900.0))
     async with console(kraft([moved])) as ui:
         assert ui.text.count("1 non-preferred leader") == is_advised
-        ui.feed.publish(groups=view(listed(GROUP), details={GROUP: replace(late, manned_at=late.read_at)}))
+        ui.feed.publish(
+            groups=view(listed(GROUP), details={GROUP: replace(late, last_member_at=late.read_at)})
+        )
         await ui.until(lambda: "falling behind" in ui.text)
         assert ("1 non-preferred leader: press E to elect" in ui.text) is is_advised
         await ui.press("2")

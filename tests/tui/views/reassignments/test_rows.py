@@ -9,7 +9,7 @@ from ktui.tui.views.reassignments.rows import (
     CopyRateTracker,
     reassignment_rows,
     summary,
-    throttle_remark,
+    throttle_note,
 )
 from ktui.widgets.text.cells import plain
 
@@ -53,9 +53,9 @@ def test_reassignment_with_nothing_left_to_copy_is_waiting() -> None:
 
 
 def test_reassignment_throttle_is_shown_as_the_lowest_rate_set_on_any_broker() -> None:
-    assert plain(throttle_remark(ThrottleStatus({1: 5000, 2: 1000}, ()))) == "throttled to 1 kB/s"
-    assert plain(throttle_remark(ThrottleStatus({1: None}, ()))) == "throttled to an unknown rate"
-    assert throttle_remark(ThrottleStatus({}, ("orders",))) == ()
+    assert plain(throttle_note(ThrottleStatus({1: 5000, 2: 1000}, ()))) == "throttled to 1 kB/s"
+    assert plain(throttle_note(ThrottleStatus({1: None}, ()))) == "throttled to an unknown rate"
+    assert throttle_note(ThrottleStatus({}, ("orders",))) == ()
 
 
 def test_reassignment_row_is_marked_if_the_user_selected_its_partition() -> None:

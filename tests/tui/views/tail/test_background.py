@@ -81,7 +81,7 @@ async def test_a_pinned_tail_says_why_it_ended(tails):
     async with tail_of(tails) as ui:
         await ui.press("underscore", "2")
         tails.last.publish(
-            numbered(1), state=TailState.ENDED, stopped=StopReason.DELETED, sentence="It was deleted."
+            numbered(1), state=TailState.ENDED, stopped=StopReason.DELETED, message="It was deleted."
         )
         ui.app.clear_notifications()
         await ui.pass_time(5)

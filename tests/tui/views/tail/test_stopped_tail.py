@@ -117,7 +117,7 @@ async def test_refresh_restarts_only_a_tail_that_has_ended(tails: Tails) -> None
         first = tails.last
         assert (tails.count, first.is_stopped) == (1, False)
         await publish_tail(
-            ui, first, state=TailState.ENDED, stopped=StopReason.DELETED, sentence="It was deleted."
+            ui, first, state=TailState.ENDED, stopped=StopReason.DELETED, message="It was deleted."
         )
         assert "r to restart" in ui.text
         await ui.press("r")

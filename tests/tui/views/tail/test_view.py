@@ -97,12 +97,13 @@ async def test_record_search_that_finds_nothing_says_how_to_look_further_back(ta
 
 
 @pytest.mark.parametrize(
-    ("trouble", "expected"), [(None, "Reading…"), ("no leader", "Partition 1 cannot be read: no leader.")]
+    ("blocked_reason", "expected"),
+    [(None, "Reading…"), ("no leader", "Partition 1 cannot be read: no leader.")],
 )
 async def test_no_matches_message_is_withheld_until_every_partition_has_been_read(
-    tails: Tails, trouble: str | None, expected: str
+    tails: Tails, blocked_reason: str | None, expected: str
 ) -> None:
-    late = PartitionPosition(1, None, None, None, True, trouble=trouble)
+    late = PartitionPosition(1, None, None, None, True, blocked_reason=blocked_reason)
     async with tail_of(tails, "tail orders c42") as ui:
         await publish_tail(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True), late))
         assert expected in ui.text
@@ -118,7 +119,7 @@ async def test_multi_topic_search_replaces_its_progress_message_with_the_error_i
         late = replace(read, places=(PartitionPosition(0, None, None, None, True),))
         await publish_tail(ui, tails.last, topics=(read, late), places=())
         assert "Reading…" in ui.text
-        failed = replace(late, state=TailState.ENDED, stopped=StopReason.FAILED, sentence="Access denied.")
+        failed = replace(late, state=TailState.ENDED, stopped=StopReason.FAILED, message="Access denied.")
         await publish_tail(ui, tails.last, topics=(read, failed), places=())
         assert "orders: Access denied." in ui.text
         assert "Reading…" not in ui.text
@@ -249,13 +250,13 @@ async def test_records_screen_shows_the_status_of_a_tail_from_start_to_finish(ta
         await publish_tail(ui, tail, counts=TailCounts(seen=12, lost=3, held_back=2))
         assert "2 offsets are blocked by an open transaction." in ui.text
         assert "3 deleted before being read" in ui.text
-        place = PartitionPosition(0, 0, 1, 1, is_read=True, trouble="broker 2 did not answer in 2 s")
+        place = PartitionPosition(0, 0, 1, 1, is_read=True, blocked_reason="broker 2 did not answer in 2 s")
         await publish_tail(
             ui, tail, places=(place,), notes=("Partitions were added.", "Offsets 3 to 9 were deleted.")
         )
         assert "broker 2 did not answer in 2 s" in ui.text
         assert "Offsets 3 to 9 were deleted." in ui.text
-        gone = {"state": TailState.ENDED, "stopped": StopReason.DELETED, "sentence": "The topic was deleted."}
+        gone = {"state": TailState.ENDED, "stopped": StopReason.DELETED, "message": "The topic was deleted."}
         await publish_tail(ui, tail, numbered(0, 2), **gone)
         assert ui.lines[2].endswith("ended")
         assert "▲ The topic was deleted." in ui.text

@@ -55,6 +55,6 @@ def test_topic_history_keeps_the_newest_events_if_there_are_too_many_to_list(
 
 def test_event_filter_finds_an_unclean_election_among_overlapping_outages() -> None:
     shown = run_steps_sync(EventGroupFilter(NameFilter("unclean")).select(overlapping_outages(), ()))
-    assert [summarize_event_group(event_group) for event_group in shown.stories] == [
+    assert [summarize_event_group(event_group) for event_group in shown.groups] == [
         "1 UNCLEAN election: possible data loss in a"
     ]

@@ -213,7 +213,7 @@ class PlacementMap(Vertical):
         width = self._width
         title = self._describe_cursor() or (TextRun("Placement", Tone.TITLE),)
         if not self.is_active and not self.name_filter.is_empty:
-            title = (*title, TextRun("  "), *self.name_filter.remark)
+            title = (*title, TextRun("  "), *self.name_filter.note)
         legend = cells.legend(self._roles, width - cell_width(title) - _RULE_ENDS)
         # The numbers of a cell explain its symbols, and part of a legend beside them would read as more numbers.
         if not legend or (self.is_active and legend != cells.legend(self._roles, width)):

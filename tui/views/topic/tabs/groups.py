@@ -68,7 +68,7 @@ class GroupsTab(TopicTab):
         consumers = self.state.groups.readers
         if consumers is None or consumers.is_complete:
             return ()
-        return (TextRun(f"{number(consumers.asked)} of {number(consumers.of)} groups checked", Tone.MUTED),)
+        return (TextRun(f"{number(consumers.checked)} of {number(consumers.of)} groups checked", Tone.MUTED),)
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the failures to read consumer groups."""

@@ -18,7 +18,7 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.formats import age, percent
 from ktui.tui.text.key_stats import format_key, format_share, no_keys_message, summary_lines, unread_failures
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.topic import key_rows
 from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
@@ -221,6 +221,8 @@ class KeysTab(TopicTab):
         expression = None if is_long else key_filter(key.record, self._decoder)
         if expression is None:
             reason = "too long for a filter" if is_long else "masked"
-            view.post_message(Say(f"The key is {reason}, so all of partition {key.partition} is shown."))
+            view.post_message(
+                ShowNotification(f"The key is {reason}, so all of partition {key.partition} is shown.")
+            )
         location = Location(ScreenName.TAIL, self.topic_name, expression or f"partition={key.partition}")
         view.post_message(Navigate(location))

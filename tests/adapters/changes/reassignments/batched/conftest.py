@@ -20,4 +20,4 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ReassigningClust
     monkeypatch.setattr(cluster_watch, "_REST_FACTOR", 0)
     for module in (journal_file, atomic_file):
         monkeypatch.setattr(module, "write_atomically", _write_without_sync)
-    return ReassigningCluster(state_folder=tmp_path)
+    return ReassigningCluster(state_directory=tmp_path)

@@ -47,7 +47,7 @@ class Copying:
 class ReassigningCluster(FakeAdmin):
     """Four brokers, which keep the throttle configs and copy replicas."""
 
-    state_folder: Path = Path()
+    state_directory: Path = Path()
     wait_s: float = 0.05
     """The time for which ktui waits for evidence. Raise it in a test that must not run out of it."""
     ticks: int = 0
@@ -85,7 +85,7 @@ class ReassigningCluster(FakeAdmin):
             self.on_report(message)
 
         return ApplyContext(
-            self, WaitPolicy(self.wait_s, 0.0001), 5.0, lambda progress: report(progress.sentence)
+            self, WaitPolicy(self.wait_s, 0.0001), 5.0, lambda progress: report(progress.message)
         )
 
     @property
@@ -99,11 +99,11 @@ class ReassigningCluster(FakeAdmin):
 
     async def run(self, moves: list[Move], settings: BatchSettings = SETTINGS) -> ChangeEvidence:
         return await run_moves(
-            self.context, MoveJournal.create(self.state_folder, self.cluster_id, moves, settings)
+            self.context, MoveJournal.create(self.state_directory, self.cluster_id, moves, settings)
         )
 
     def journal(self) -> MoveJournal | None:
-        return find_journal(self.state_folder, self.cluster_id)
+        return find_journal(self.state_directory, self.cluster_id)
 
     def row(self, key: TopicPartition) -> Partition:
         return self.topics[key[0]].partitions[key[1]]

@@ -99,7 +99,7 @@ async def test_resuming_or_cancelling_a_killed_batched_reassignment_restores_the
     cluster: ReassigningCluster, is_resumed: bool
 ) -> None:
     for step in itertools.count():
-        cluster = ReassigningCluster(state_folder=cluster.state_folder)
+        cluster = ReassigningCluster(state_directory=cluster.state_directory)
         moves = throttled_plan(cluster)
         if not await kill_at_step(cluster, moves, step):
             break
@@ -125,7 +125,7 @@ async def test_reassignment_journal_is_an_owner_only_file_that_lists_the_remaini
     assert json.loads(journal.path.read_text())["format"] == 1
     assert [move.partition for move in journal.remaining] == [("orders", 1), ("clicks", 0)]
     assert journal.settings == ONE_AT_A_TIME
-    assert find_journal(cluster.state_folder, "cluster-b") is None
+    assert find_journal(cluster.state_directory, "cluster-b") is None
 
 
 async def test_resumed_batched_reassignment_applies_a_new_throttle_to_the_partition_in_flight(
@@ -162,7 +162,7 @@ async def test_new_batched_reassignment_is_refused_while_another_is_unfinished(
     await killed_in_second_move(cluster)
     with pytest.raises(RequestError, match=r"unfinished \(2 of 3 partitions remain\).*--resume.*--cancel"):
         await cluster.run(cluster.plan(((1,), (2,)), topic="new"))
-    assert len(list((cluster.state_folder / "rollbacks").iterdir())) == 1
+    assert len(list((cluster.state_directory / "rollbacks").iterdir())) == 1
 
 
 async def test_second_process_can_cancel_but_not_resume_a_running_batched_reassignment(
@@ -186,7 +186,7 @@ async def test_second_process_can_cancel_but_not_resume_a_running_batched_reassi
 async def test_stop_request_for_an_earlier_batched_reassignment_does_not_stop_a_new_one(
     cluster: ReassigningCluster,
 ) -> None:
-    earlier = MoveJournal.create(cluster.state_folder, cluster.cluster_id, (), SETTINGS)
+    earlier = MoveJournal.create(cluster.state_directory, cluster.cluster_id, (), SETTINGS)
     with contextlib.ExitStack() as stack:
         cluster.on_start = lambda _: stack.enter_context(journal_file.stop_request(earlier))
         evidence = await cluster.run(throttled_plan(cluster))
@@ -229,7 +229,7 @@ async def test_resuming_a_partly_cancelled_batched_reassignment_finishes_the_can
         cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
     for _ in range(2):  # The first attempt may run out of time before it sees that the move is cancelled.
         evidence = await abandon_moves(cluster.context, journal)
-    assert evidence.sentences[0].startswith(f"The cancellation is incomplete: {obstacle}")
+    assert evidence.messages[0].startswith(f"The cancellation is incomplete: {obstacle}")
     cluster.restart(2)
     cluster.codes.clear()
     evidence = await run_moves(replace(cluster.context, patience=WaitPolicy(10, 0.001)), journal)
@@ -277,7 +277,7 @@ async def test_corrupt_or_incompatible_reassignment_journal_is_rejected(
 async def test_batched_reassignment_does_not_start_if_the_journal_or_rollback_file_is_unwritable(
     cluster: ReassigningCluster, directory: str
 ) -> None:
-    (cluster.state_folder / directory).touch()
+    (cluster.state_directory / directory).touch()
     with pytest.raises(ConfigError, match=r"annot (save|write) the"):
         await cluster.run(cluster.plan(((1,), (2,))))
     assert (cluster.started, cluster.settings) == ([], {})
@@ -289,7 +289,7 @@ async def test_batched_reassignment_can_be_resumed_or_cancelled_from_a_version_1
 ) -> None:
     current = await killed_in_second_move(cluster)
     stored = Path(__file__).with_name("journal-format-1.json").read_text()
-    current.path.write_text(stored.replace("/home/ops/.local/state/ktui", str(cluster.state_folder)))
+    current.path.write_text(stored.replace("/home/ops/.local/state/ktui", str(cluster.state_directory)))
     cluster.copying["orders", 1].ticks_left = 5
     cluster.wait_s = 10
     journal = cluster.journal()

@@ -27,7 +27,7 @@ MOVES = {("orders", index): (1, 4) for index in range(3)}
 @pytest.fixture
 def executor(cluster: ReassigningCluster) -> ChangeExecutor:
     cluster.put("orders", ((1, 2),) * 3)
-    paths = ChangePaths(cluster.state_folder / "audit.jsonl", cluster.state_folder / "deleted")
+    paths = ChangePaths(cluster.state_directory / "audit.jsonl", cluster.state_directory / "deleted")
     return ChangeExecutor(cluster, ConnectionConfig(), paths=paths, patience=cluster.context.patience)
 
 
@@ -36,7 +36,7 @@ async def run(executor: ChangeExecutor, change: Reassign) -> ChangeOutcome:
 
 
 def rollback_files(cluster: ReassigningCluster) -> list[Path]:
-    return list(cluster.state_folder.glob("rollbacks/*"))
+    return list(cluster.state_directory.glob("rollbacks/*"))
 
 
 @pytest.mark.parametrize(("moves_per_broker", "peak"), [(None, 3), (1, 1)])
@@ -51,11 +51,11 @@ async def test_reassignment_first_saves_a_rollback_file_with_the_original_replic
     (path,) = rollback_files(cluster)
     assert (seen[0], max(seen), cluster.throttles) == ((1, 0), (1, peak), {})
     assert read_reassignment_file(path) == dict.fromkeys(MOVES, (1, 2))
-    assert (outcome.is_done, outcome.sentence) == (True, "Reassigned 3 partitions.")
+    assert (outcome.is_done, outcome.message) == (True, "Reassigned 3 partitions.")
     assert outcome.rollback_path == path
     pace = "--throttle 5000 --max-moves 1" if moves_per_broker else "--throttle 5000"
     assert outcome.rollback_command == f"ktui partition reassign {pace} --reassignment-json-file {path}"
-    assert str(path) in (cluster.state_folder / "audit.jsonl").read_text()
+    assert str(path) in (cluster.state_directory / "audit.jsonl").read_text()
 
 
 async def test_reassignment_rollback_file_omits_replicas_that_are_still_being_added(
@@ -70,7 +70,7 @@ async def test_reassignment_rollback_file_omits_replicas_that_are_still_being_ad
 async def test_failure_to_save_the_rollback_file_is_fatal_only_for_a_batched_reassignment(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
-    (cluster.state_folder / "rollbacks").touch()
+    (cluster.state_directory / "rollbacks").touch()
     with pytest.raises(ConfigError, match=r"^Nothing was reassigned: cannot save the rollback file"):
         await run(executor, Reassign(MOVES, moves_per_broker=1))
     assert (cluster.started, cluster.journal()) == ([], None)
@@ -112,8 +112,8 @@ async def test_interrupted_batched_reassignment_tells_the_user_how_to_resume_or_
     cluster.on_start = lambda _: None if task.cancel() else pytest.fail("the run has ended")
     with pytest.raises(asyncio.CancelledError):
         await task
-    assert "--resume" in reports[-1].sentence
-    assert "--cancel" in reports[-1].sentence
+    assert "--resume" in reports[-1].message
+    assert "--cancel" in reports[-1].message
     journal = cluster.journal()
     assert journal is not None
     assert [move.size for move in journal.remaining] == [SIZE] * 3
@@ -179,7 +179,7 @@ async def test_suggested_resume_and_cancel_commands_include_the_current_profile(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("orders", ((1, 2),) * 3)
-    paths = ChangePaths(cluster.state_folder / "audit.jsonl", cluster.state_folder / "deleted")
+    paths = ChangePaths(cluster.state_directory / "audit.jsonl", cluster.state_directory / "deleted")
     executor = ChangeExecutor(
         cluster, ConnectionConfig(name="eu prod"), paths=paths, patience=cluster.context.patience
     )
@@ -198,6 +198,6 @@ async def test_suggested_resume_and_cancel_commands_include_the_current_profile(
         await task
     with pytest.raises(RequestError) as refused:
         await executor.plan(change)
-    for text in (reports[-1].sentence, str(refused.value)):
+    for text in (reports[-1].message, str(refused.value)):
         assert "--resume --profile 'eu prod'" in text
         assert "--cancel --profile 'eu prod'" in text

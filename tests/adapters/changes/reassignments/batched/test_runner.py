@@ -129,12 +129,12 @@ async def test_batched_reassignment_saves_the_rollback_file_before_the_first_cha
     cluster: ReassigningCluster,
 ) -> None:
     def check(_: ApiKey) -> None:
-        (path,) = (cluster.state_folder / "rollbacks").iterdir()
+        (path,) = (cluster.state_directory / "rollbacks").iterdir()
         assert read_reassignment_file(path) == {FIRST: (1, 2), SECOND: (3, 2)}
 
     cluster.before_request = check
     evidence = await cluster.run(cluster.plan(TO_FOUR, ((3, 2), (3, 4))))
-    (path,) = (cluster.state_folder / "rollbacks").iterdir()
+    (path,) = (cluster.state_directory / "rollbacks").iterdir()
     assert evidence.rollback_path == path
 
 
@@ -599,7 +599,7 @@ async def test_batched_reassignment_leaves_no_throttle_or_files_if_its_first_mov
     cluster.wait_s = 10
     with pytest.raises(error, match=r"^Nothing was reassigned: "):
         await cluster.run(cluster.plan(TO_FOUR))
-    assert (cluster.throttles, list(cluster.state_folder.rglob("*.json"))) == ({}, [])
+    assert (cluster.throttles, list(cluster.state_directory.rglob("*.json"))) == ({}, [])
 
 
 async def test_batched_reassignment_stops_and_suggests_resuming_if_throttling_is_denied_midway(
@@ -608,7 +608,7 @@ async def test_batched_reassignment_stops_and_suggests_resuming_if_throttling_is
     refusal = {ApiKey.INCREMENTAL_ALTER_CONFIGS: ErrorCode.TOPIC_AUTHORIZATION_FAILED}
     on_first_start(cluster, lambda: cluster.codes.update(refusal))
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
-    assert evidence.sentences[0].startswith(
+    assert evidence.messages[0].startswith(
         "Stopped after 1 of 2 partitions: Cannot change the throttle on orders"
     )
     assert "--resume" in evidence.notes[-1]

@@ -285,7 +285,7 @@ async def test_drain_continues_from_the_surviving_replicas_if_the_drained_broker
             cluster.edit(key, leader=2, isr=(2,))
 
     moves = cluster.plan(((1,), (3,)), OFF_ONE, OFF_ONE)
-    journal = MoveJournal.create(cluster.state_folder, cluster.cluster_id, moves, ONE_AT_A_TIME)
+    journal = MoveJournal.create(cluster.state_directory, cluster.cluster_id, moves, ONE_AT_A_TIME)
     at_ticks(cluster, {2: kill, 4: die})
     with pytest.raises(KilledError):
         await run_moves(cluster.context, replace(journal, drained_broker=1, is_full_drain=True))
