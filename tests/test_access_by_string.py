@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.topics import TopicChunk, TopicMap
 from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.recordings.stored_names import NEVER_WRITTEN
+from ktui.tui.cli.help_pages import CommandGroup
 
 ROOT = Path(__file__).parents[1]
 FIELDS = sorted(NEVER_WRITTEN, key=str)
@@ -43,6 +44,11 @@ def test_field_exists(owner: type, name: str) -> None:
 @pytest.mark.parametrize(("owner", "name"), CACHED_PROPERTIES)
 def test_cached_property_exists(owner: type, name: str) -> None:
     assert isinstance(vars(owner)[name], cached_property)
+
+
+def test_command_group_has_aliases() -> None:
+    """`cli/guesses/commands.py` cannot import the class, which imports that package."""
+    assert vars(CommandGroup("topic"))["aliases"] == {}
 
 
 def test_only_private_members_of_libraries_are_looked_up_by_string() -> None:

@@ -76,25 +76,21 @@ def statements(node: ast.AST) -> Iterator[ast.AST]:
 
 
 OLD_TERMS = re.compile(
-    r"(^|_)(anew|answering|asked|glance|judgement|news|picture|pulse|remark|rights|say|sentence|sightings?"
-    r"|standing|story|stretch(es)?|surroundings|tells?|thing|told|troubles?|undone)(_|$)"
+    r"(^|_)(anew|answering|asked|folder|glance|judgement|manned|news|pictures?|pulse|remarks?|rights|say|sightings?"
+    r"|standing|story|stories|stretch(es)?|surroundings|tells?|thing|told|trouble[sd]?|undone|wish)(_|$)"
 )
-"""Words that only released names still use."""
-STORED_FIELDS = {"are_told"}
-"""Fields of private classes whose names are part of the recording format."""
+"""Words that readers need a glossary for. Use the terms of Kafka and Python instead."""
 
 
 def old_terms(node: ast.AST) -> list[str]:
-    """Return the names with an old term that a statement declares for private use."""
+    """Return the names with an old term that a statement declares."""
     names = []
-    if isinstance(node, FUNCTIONS) and re.match("_[a-z]", node.name):
+    if isinstance(node, FUNCTIONS):
         names = [node.name, *(argument.arg for argument in (*node.args.args, *node.args.kwonlyargs))]
-    elif isinstance(node, ast.ClassDef) and node.name.startswith("_"):
-        names = [ast.unparse(field.target) for field in node.body if isinstance(field, ast.AnnAssign)]
     elif isinstance(node, ast.Assign | ast.AnnAssign):
         targets = node.targets if isinstance(node, ast.Assign) else [node.target]
-        names = [target.attr for target in targets if getattr(target, "attr", "").startswith("_")]
-    return [name for name in names if OLD_TERMS.search(name) and name not in STORED_FIELDS]
+        names = [ast.unparse(target).rpartition(".")[2] for target in targets]
+    return [name for name in names if OLD_TERMS.search(name.lower())]
 
 
 def private_names(node: ast.ImportFrom) -> Iterator[str]:
@@ -172,5 +168,5 @@ def test_every_module_has_a_docstring() -> None:
     assert [in_repository(path) for path in PACKAGE if outline(path).lacks_docstring] == []
 
 
-def test_private_identifiers_use_no_obsolete_terminology() -> None:
+def test_identifiers_use_no_obsolete_terminology() -> None:
     assert [f"{in_repository(path)}: {name}" for path in PACKAGE for name in outline(path).old_terms] == []

@@ -32,7 +32,7 @@ _TIPS: Final = {
         "A connector has failed.", ScreenName.CONNECTORS, "to see why", "for its stack trace"
     ),
     ProblemKind.GROUP_STUCK: _Tip(
-        "A consumer group is stuck.", ScreenName.GROUPS, "to see its lag", "to see why", "why-here"
+        "A consumer group is stuck.", ScreenName.GROUPS, "to see its lag", "to see why", "diagnose"
     ),
     ProblemKind.BROKER_MISSING: _BROKER_DOWN,
     ProblemKind.BROKER_FENCED: _BROKER_DOWN,
@@ -105,7 +105,7 @@ def _choose_tip(state: ConsoleState) -> _Tip | None:
     problems = state.problems.counted_problems
     if not problems:
         return _RECOVERED if any(group.healed_at is not None for group in state.timeline) else None
-    if any(problem.effect.offline for problem in problems):
+    if any(problem.impact.offline for problem in problems):
         return _OFFLINE
     kinds = {problem.kind for problem in problems}
     if kinds == {ProblemKind.BROKER_NOT_RESPONDING}:

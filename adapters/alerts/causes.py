@@ -171,14 +171,14 @@ def problem_observations(state: ClusterState, annotate: Annotate) -> Iterator[Ob
         for connector in state.connectors.unhealthy
         if connector.group is not None
     }
-    flapping = {problem.about.broker for problem in state.problems.of(ProblemKind.BROKER_FLAPPING)}
+    flapping = {problem.subject.broker for problem in state.problems.of(ProblemKind.BROKER_FLAPPING)}
     for problem in state.problems.problems:
         if problem.affects_health and problem.kind in PENDING_PERIODS_S:
-            about = problem.about
+            subject = problem.subject
             is_broker_down = problem.kind in _BROKER_KINDS
-            sink_group = sink_groups.get(about.connector or "")
+            sink_group = sink_groups.get(subject.connector or "")
             yield Observation(
-                cause=problem_key(_SAME_CAUSE.get(problem.kind, problem.kind), about),
+                cause=problem_key(_SAME_CAUSE.get(problem.kind, problem.kind), subject),
                 key=problem.key,
                 kind=str(problem.kind),
                 severity=problem.severity,
@@ -188,8 +188,8 @@ def problem_observations(state: ClusterState, annotate: Annotate) -> Iterator[Ob
                 since=problem.since,
                 held_from=_pending_from(problem, state.groups),
                 is_explained=not problem.counts,
-                is_planned=is_broker_down and about.broker in leaving,
-                is_capped=about.group is not None or about.connector is not None,
+                is_planned=is_broker_down and subject.broker in leaving,
+                is_capped=subject.group is not None or subject.connector is not None,
                 related=() if sink_group is None else ((ProblemKind.GROUP_STUCK, sink_group),),
                 critical_hold_s=_critical_pending_period_s(problem, flapping),
                 state=_group_state(problem),
@@ -198,14 +198,14 @@ def problem_observations(state: ClusterState, annotate: Annotate) -> Iterator[Ob
 
 def _group_state(problem: Problem) -> str:
     """Name the state of a group whose problem has the same key in other states."""
-    return "no consumers" if problem.kind is ProblemKind.GROUP_BEHIND and problem.effect.members == 0 else ""
+    return "no consumers" if problem.kind is ProblemKind.GROUP_BEHIND and problem.impact.members == 0 else ""
 
 
 def _pending_from(problem: Problem, groups: GroupsSnapshot) -> float | None:
     """Return the backdated start of a pending period, for a problem that is listed only after it has lasted."""
     if problem.kind not in _LISTED_LATE or problem.since is None:
         return None
-    detail = groups.details.get(problem.about.group or "")
+    detail = groups.details.get(problem.subject.group or "")
     if detail is None or detail.read_at is None:
         return problem.since
     # An outage that has just ended may have caused a stall that is found late.
@@ -214,10 +214,10 @@ def _pending_from(problem: Problem, groups: GroupsSnapshot) -> float | None:
 
 def _alert_subject(problem: Problem) -> str | None:
     """Return the broker, group, topic or flow whose recovery resolves the problem's alert."""
-    about = problem.about
+    subject = problem.subject
     if problem.kind in (ProblemKind.MIRROR_STOPPED, ProblemKind.MIRROR_TASK_FAILED):
-        return about.place
-    return about.group or about.topic if about.broker is None else str(about.broker)
+        return subject.place
+    return subject.group or subject.topic if subject.broker is None else str(subject.broker)
 
 
 def _critical_pending_period_s(problem: Problem, flapping: Container[int | None]) -> float | None:
@@ -225,7 +225,7 @@ def _critical_pending_period_s(problem: Problem, flapping: Container[int | None]
 
     The warning for a broker that catches up takes minutes, and each drop of a flapping broker is too short to escalate.
     """
-    is_drop = problem.kind in _BROKER_KINDS and problem.about.broker in flapping
+    is_drop = problem.kind in _BROKER_KINDS and problem.subject.broker in flapping
     if is_drop or problem.kind in _OUT_OF_SYNC_KINDS:
         return PENDING_PERIODS_S[ProblemKind.UNDER_MIN_ISR]
     return None
@@ -383,7 +383,7 @@ def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) ->
     if listed is None:
         # A watcher that starts during a coordinator move has not seen the group yet.
         return groups.is_listed and not groups.stale_coordinators and watched_s >= _MARGIN_S
-    if detail is None or detail.parts is None or groups.is_unread(name):
+    if detail is None or detail.partitions is None or groups.is_unread(name):
         return False
     if detail.standby_of is not None or has_finished_run(detail):
         return True
@@ -395,11 +395,11 @@ def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) ->
         return is_dated or not detail.lag  # Otherwise it may still be an hour behind.
     if is_dated and (detail.behind_s or 0.0) < FAR_BEHIND_S and detail.lost == 0:
         return True  # A scheduled job leaves as soon as it has caught up.
-    if (listed.state if detail.seen is None else detail.seen.state) in EMPTY_STATES:
+    if (listed.state if detail.description is None else detail.description.state) in EMPTY_STATES:
         # Its consumers are gone: it is not listed as stuck any more, but records wait unless its topics are gone too.
-        return not detail.parts and not detail.is_partial and detail.reason is None
+        return not detail.partitions and not detail.is_partial and detail.reason is None
     return (
         has_watched
         and not detail.is_partial
-        and all(partition.end is not None for partition in detail.parts or ())
+        and all(partition.end is not None for partition in detail.partitions or ())
     )

@@ -28,7 +28,7 @@ def without_lost_controller(snapshot: ClusterSnapshot, now: float) -> ClusterSna
     if write_age_s is not None and write_age_s <= MAX_WRITE_AGE_S:
         return snapshot
     probes = snapshot.controllers
-    are_all_silent = bool(probes) and all(probe.answers is False or probe.is_silent for probe in probes)
+    are_all_silent = bool(probes) and all(probe.responds is False or probe.is_silent for probe in probes)
     if (write_age_s is not None or are_all_silent) and not _may_have_hung_broker(snapshot):
         evidence = "to ktui" if write_age_s is None else "writes to ZooKeeper"
         reason = f"no KRaft controller responds to brokers or {evidence}"

@@ -174,7 +174,7 @@ class BrokersChanged:
 
     stamp: Stamp
     brokers: Sequence[Broker]
-    is_whole: bool = False
+    is_complete: bool = False
     """Whether the list includes brokers that are down. If so, an unlisted broker is neither registered nor expected.
     """
 

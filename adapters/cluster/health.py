@@ -324,7 +324,10 @@ def classify_by_numbers(
 def unhealthy_partitions(
     table: bytes, min_isr: int | None, is_strict: bool = False
 ) -> Iterator[tuple[int, PartitionClass]]:
-    """Yield the index and class of each loaded partition that is not OK. `Topic.unhealthy_partitions` supplies the settings."""
+    """Yield the index and class of each loaded partition that is not OK.
+
+    `Topic.unhealthy_partitions` supplies the settings.
+    """
     for index, key in enumerate(_health_keys(table)):
         partition_class = classify_by_numbers(*key, min_isr, is_strict)
         if partition_class is not PartitionClass.OK:

@@ -138,7 +138,7 @@ class ControllerProbe:
     id: int | None
     """The node ID, or None if only the address is known."""
     address: str | None
-    answers: bool | None
+    responds: bool | None
     """Whether the controller responds, or None if ktui may be unable to reach it even when it is running."""
     since: float | None = None
     """The time when it started or stopped responding, or None if that has not changed since the first query."""
@@ -156,14 +156,14 @@ class ControllerProbe:
     is_hung: bool = False
     """Whether the controller accepts connections but does not respond."""
     is_silent: bool = False
-    """Whether `answers` is None although a query was refused or timed out, because a firewall may be the cause."""
+    """Whether `responds` is None although a query was refused or timed out, because a firewall may be the cause."""
     is_confirmed_down: bool = False
     """Whether the controller refuses connections while another accepts them, which rules out a firewall."""
 
     @property
     def can_vote(self) -> bool:
         """Return whether the controller responds and is still the voter that the quorum expects."""
-        return bool(self.answers) and not self.is_replaced
+        return bool(self.responds) and not self.is_replaced
 
 
 @frozen

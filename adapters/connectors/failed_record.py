@@ -103,7 +103,7 @@ async def _committed_offsets(
     reader = GroupReader(pool, snapshot, timeout_s=_RESPONSE_TIMEOUT_S)
     listed = (await reader.search([group])).groups.get(group)
     details = {} if listed is None else await reader.details([listed])
-    parts = (part for detail in details.values() for part in detail.parts or ())
+    parts = (part for detail in details.values() for part in detail.partitions or ())
     return {(part.topic, part.index): part.committed for part in parts if part.committed is not None}
 
 

@@ -126,7 +126,7 @@ def with_departed_workers(connector: Connector, gone: Collection[str]) -> Connec
         connector,
         state=state(connector.state, connector.worker),
         tasks=tuple(replace(task, state=state(task.state, task.worker)) for task in connector.tasks),
-        gone=tuple(lost),
+        departed_workers=tuple(lost),
     )
 
 

@@ -75,7 +75,7 @@ class Connector:
     has_namesake: bool = False
     """Whether another Connect cluster has a connector with the same name."""
 
-    gone: tuple[str, ...] = ()
+    departed_workers: tuple[str, ...] = ()
     """The workers that left the cluster. Their tasks wait until Kafka Connect reassigns them."""
 
     @property
@@ -111,17 +111,16 @@ class Connector:
     @property
     def has_failed(self) -> bool:
         """Return whether the connector or a task has failed, or one of its workers is gone."""
-        return self.can_restart or bool(self.gone)
+        return self.can_restart or bool(self.departed_workers)
 
     @property
     def lost_worker_message(self) -> str | None:
         """Return a message that names the connector's departed workers, or None if there are none."""
-        if not self.gone:
+        if not self.departed_workers:
             return None
-        is_single = len(self.gone) == 1
-        subject = (
-            f"{'worker' if is_single else 'workers'} {', '.join(self.gone)} {'is' if is_single else 'are'}"
-        )
+        is_single = len(self.departed_workers) == 1
+        names = ", ".join(self.departed_workers)
+        subject = f"worker {names} is" if is_single else f"workers {names} are"
         return f"its {subject} gone, and no other worker has taken over yet"
 
     @property

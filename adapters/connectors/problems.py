@@ -69,8 +69,8 @@ def _problem_subject(connector: Connector) -> ProblemSubject:
 
 def _problem_keys(connector: Connector) -> tuple[str, ...]:
     """Return the keys of the connector's two possible problems: connector failed and task failed."""
-    about = _problem_subject(connector)
-    return problem_key(ProblemKind.CONNECTOR_FAILED, about), problem_key(ProblemKind.TASK_FAILED, about)
+    subject = _problem_subject(connector)
+    return problem_key(ProblemKind.CONNECTOR_FAILED, subject), problem_key(ProblemKind.TASK_FAILED, subject)
 
 
 def _build_problem(connector: Connector, now: float) -> Problem:

@@ -19,15 +19,15 @@ def consumed_partitions(detail: GroupDetail) -> tuple[GroupPartition, ...]:
 
 def as_consumed(detail: GroupDetail) -> GroupDetail:
     """Return the group with the totals of the partitions that it reads, or unchanged if it reads none of them."""
-    if _cached_selection(detail) is detail.parts:
+    if _cached_selection(detail) is detail.partitions:
         return detail
     parts = consumed_partitions(detail)
-    return replace(detail, parts=parts) if 0 < len(parts) < len(detail.parts or ()) else detail
+    return replace(detail, partitions=parts) if 0 < len(parts) < len(detail.partitions or ()) else detail
 
 
 def other_partitions(detail: GroupDetail) -> list[GroupPartition]:
     """Return the partitions that have lag although the group does not read them."""
-    parts = detail.parts or ()
+    parts = detail.partitions or ()
     reads = _is_read_by(detail)
     if len(consumed_partitions(detail)) == len(parts):
         return []
@@ -38,7 +38,7 @@ def select_consumed(detail: GroupDetail) -> Steps[tuple[GroupPartition, ...]]:
     """Compute `consumed_partitions` incrementally. The result is cached, because every cell of a row needs it."""
     if (cached := _cached_selection(detail)) is not None:
         return cached
-    parts = detail.parts or ()
+    parts = detail.partitions or ()
     reads = _is_read_by(detail)
     found = list[GroupPartition]()
     for chunk in step_chunks(parts):
@@ -46,21 +46,21 @@ def select_consumed(detail: GroupDetail) -> Steps[tuple[GroupPartition, ...]]:
         yield
     subset = (yield from with_totals(found)) if len(found) < len(parts) else None
     if isinstance(parts, PartitionsWithTotals):
-        parts.selection = detail.seen, detail.assigned_topics, subset
+        parts.selection = detail.description, detail.assigned_topics, subset
     return parts if subset is None else subset
 
 
 def _cached_selection(detail: GroupDetail) -> tuple[GroupPartition, ...] | None:
-    parts = detail.parts
+    parts = detail.partitions
     if isinstance(parts, PartitionsWithTotals) and parts.selection is not None:
         seen, topics, subset = parts.selection
-        if seen is detail.seen and topics == detail.assigned_topics:
+        if seen is detail.description and topics == detail.assigned_topics:
             return parts if subset is None else subset
     return None
 
 
 def _is_read_by(detail: GroupDetail) -> Callable[[GroupPartition], bool]:
-    seen = detail.seen
+    seen = detail.description
     topics = frozenset(detail.assigned_topics or ())
     if seen is not None and seen.is_assigned and (not topics or any(each.assigned for each in seen.members)):
         is_waiting = not any(

@@ -73,7 +73,7 @@ def adjust_status(
 def appears_healthy(detail: GroupDetail) -> bool:
     """Return whether the group shows no sign of trouble, which includes having no data yet."""
     if detail.status is None:
-        return not any(part.stall is not None and part.lag for part in detail.parts or ())
+        return not any(part.stall is not None and part.lag for part in detail.partitions or ())
     return detail.status is LagStatus.OK
 
 
@@ -83,7 +83,7 @@ def may_be_stuck(detail: GroupDetail) -> bool:
         return True
     if not is_recently_active(detail) or appears_healthy(detail):
         return is_recently_active(detail) and bool(detail.lost)
-    return any(part.stall is not None and part.status is not LagStatus.OK for part in detail.parts or ())
+    return any(part.stall is not None and part.status is not LagStatus.OK for part in detail.partitions or ())
 
 
 def has_age(detail: GroupDetail) -> bool:
@@ -98,7 +98,7 @@ def needs_record_timestamps(detail: GroupDetail) -> bool:
     have just stopped may have only transaction markers left.
     """
     if has_age(detail):
-        parts = (detail.parts or ()) if detail.status is LagStatus.STOPPED else ()
+        parts = (detail.partitions or ()) if detail.status is LagStatus.STOPPED else ()
         return is_far_behind(detail) or any(
             is_overdue(part) and unread_s(part) < INACTIVE_S for part in parts
         )
@@ -110,7 +110,7 @@ def needs_commit_interval(detail: GroupDetail) -> bool:
 
     Reading `__consumer_offsets` would reveal the interval.
     """
-    stalls = (part.stall for part in detail.parts or () if part.status in _POSSIBLY_STALLED)
+    stalls = (part.stall for part in detail.partitions or () if part.status in _POSSIBLY_STALLED)
     return is_recently_active(detail) and any(
         stall is not None and stall.paused_s is None and stall.for_s >= _SLOW_MARGIN_S for stall in stalls
     )
@@ -131,8 +131,8 @@ def is_recently_active(detail: GroupDetail) -> bool:
 
 def has_members(detail: GroupDetail) -> bool:
     """Return whether the group had members when it was last read."""
-    if detail.seen is not None:
-        return detail.seen.is_live
+    if detail.description is not None:
+        return detail.description.is_live
     return detail.last_member_at is not None and detail.last_member_at == detail.read_at
 
 
@@ -205,7 +205,7 @@ def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
 def is_catching_up(detail: GroupDetail) -> bool:
     """Return whether the group's lag has been shrinking noticeably over the last few minutes, or since it resumed."""
     first_step = (detail.activity.resumed_at or 0.0) // PAST_STEP_S
-    recent = detail.past[-round(2 * _CATCH_UP_WINDOW_S / PAST_STEP_S) :]
+    recent = detail.lag_history[-round(2 * _CATCH_UP_WINDOW_S / PAST_STEP_S) :]
     lags = [lag for step, lag in recent if step >= first_step]
     if len(lags) < _MIN_TREND_SAMPLES:
         read = as_consumed(detail)

@@ -230,7 +230,7 @@ class GroupPartition:
     """The number of records deleted before the group read them, or None if unknown. They do not count as lag."""
     behind_s: float | None = None
     """The age of the first unread record, 0 if there is none, or None if unknown."""
-    pace: GroupThroughput | None = None
+    throughput: GroupThroughput | None = None
     """The consume and produce rates, or None if not observed for long enough or the offset was rewound."""
     is_hidden: bool = False
     """Whether the committed offset is hidden because this principal may not describe the topic."""
@@ -311,15 +311,15 @@ class GroupDetail:
     """The members, partitions and lag of one group. The totals cover only committed partitions."""
 
     name: str
-    seen: GroupDescription | None = None
+    description: GroupDescription | None = None
     """The group's description, or None if it has not been described yet or permission was denied."""
-    parts: tuple[GroupPartition, ...] | None = None
+    partitions: tuple[GroupPartition, ...] | None = None
     """The partitions, sorted by topic and index, or None if they were not read."""
     reason: str | None = None
     """One sentence that explains why some of the data could not be read."""
     read_at: float | None = None
     """The time of the latest response, in seconds since the epoch."""
-    past: LagTimeline = ()
+    lag_history: LagTimeline = ()
     """The observed lag over the last ten minutes, on the partitions that the group reads."""
     is_partial: bool = False
     """Whether the group has, or may have, offsets on topics that this principal may not describe."""
@@ -351,7 +351,7 @@ class GroupDetail:
     is_off_by_one: bool = field(init=False)
 
     def __post_init__(self) -> None:
-        parts = self.parts
+        parts = self.partitions
         totals = (
             parts if isinstance(parts, PartitionsWithTotals) else run_steps_sync(with_totals(parts or ()))
         ).totals
@@ -365,7 +365,7 @@ class GroupDetail:
         """Return the total consume and produce rates of the committed partitions, or None if any is unknown or
         none exist.
         """
-        paces = [part.pace for part in self.parts or () if part.committed is not None]
+        paces = [part.throughput for part in self.partitions or () if part.committed is not None]
         known = [pace for pace in paces if pace is not None]
         if not known or len(known) < len(paces):
             return None

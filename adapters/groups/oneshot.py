@@ -183,7 +183,7 @@ class GroupReader(GroupLister):
 
     async def settings_of(self, details: Iterable[GroupDetail]) -> Mapping[str, TopicSettings]:
         """Return the settings of the topics on which these groups have lag, as far as they can be read."""
-        names = {part.topic for detail in details for part in detail.parts or () if part.lag}
+        names = {part.topic for detail in details for part in detail.partitions or () if part.lag}
         early = self._early_settings
         self._early_settings = None
         try:
@@ -305,7 +305,7 @@ def _has_unconfirmed_loss(detail: GroupDetail | None) -> bool:
 
     The group may only be committing very quickly.
     """
-    parts = () if detail is None else detail.parts or ()
+    parts = () if detail is None else detail.partitions or ()
     return any(part.lag is not None and part.start is not None and part.lost is None for part in parts)
 
 

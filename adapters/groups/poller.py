@@ -460,7 +460,9 @@ class GroupPoller:
         self, broker: int, groups: list[GroupListing]
     ) -> Mapping[str, GroupReport]:
         """Fetch the groups' reports. While all of them rest, the listing and the offsets show that they are empty."""
-        known = {each.name: detail.seen for each in groups if (detail := self.view.details.get(each.name))}
+        known = {
+            each.name: detail.description for each in groups if (detail := self.view.details.get(each.name))
+        }
 
         def are_resting() -> bool:
             # A single group is probably open on its page, where someone may be waiting for a member to join.

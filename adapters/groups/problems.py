@@ -149,7 +149,7 @@ class GroupProblems:
 
 def _may_hide_problem(detail: GroupDetail, view: GroupsSnapshot) -> bool:
     """Return whether missing data could hide a problem with the group. A short observation cannot reveal everything."""
-    is_unread = detail.is_partial or (detail.parts is None and detail.reason is not None)
+    is_unread = detail.is_partial or (detail.partitions is None and detail.reason is not None)
     # Until the time lag is known, the group may be an hour behind.
     is_aged = (
         has_age(detail) or is_far_behind(detail) or (detail.behind_s is not None and view.watched_s is None)
@@ -172,7 +172,7 @@ def _awaits_commit_log(detail: GroupDetail, view: GroupsSnapshot) -> bool:
     return (
         detail.name in view.pending_logs
         and needs_commit_interval(detail)
-        and all(part.stall.for_s < _MAX_LOG_WAIT_S for part in detail.parts or () if part.stall)
+        and all(part.stall.for_s < _MAX_LOG_WAIT_S for part in detail.partitions or () if part.stall)
     )
 
 
@@ -232,7 +232,7 @@ def _assessments(
 
 def _can_skip(detail: GroupDetail) -> bool:
     """Return whether the group needs no assessment because it appears healthy or has no data."""
-    if detail.read_at is None or not detail.parts or detail.standby_of is not None:
+    if detail.read_at is None or not detail.partitions or detail.standby_of is not None:
         return True
     activity = detail.activity
     if activity.loss or activity.unstarted or activity.stuck or activity.overdue_s:
@@ -274,12 +274,14 @@ def _with_uncommitted(problem: Problem, detail: GroupDetail, stuck: Sequence[Gro
         return problem
     keys = {(part.topic, part.index) for part in stuck}
     parts = [
-        part for part in detail.parts or () if part.committed is None and (part.topic, part.index) in keys
+        part
+        for part in detail.partitions or ()
+        if part.committed is None and (part.topic, part.index) in keys
     ]
     backlog = sum((part.end or 0) - (part.start or 0) for part in parts if part.end is not None)
     names = first_few([f"{part.topic}-{part.index}" for part in stuck], _MAX_NAMED_PARTITIONS)
-    effect = replace(problem.effect, records=(detail.lag or 0) + backlog, growth=None)
-    return replace(problem, effect=effect, reason=f"no committed offset for {names}")
+    impact = replace(problem.impact, records=(detail.lag or 0) + backlog, growth=None)
+    return replace(problem, impact=impact, reason=f"no committed offset for {names}")
 
 
 def _severity(parts: Sequence[GroupPartition]) -> Severity:
@@ -315,7 +317,7 @@ def _lost_record_problems(detail: GroupDetail, *, must_run: bool) -> Iterator[Pr
             kind, _severity(affected), detail, _stalled_since(detail, affected), lost=lost
         )
         causes = (
-            problem_key(each, problem.about) for each in (ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND)
+            problem_key(each, problem.subject) for each in (ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND)
         )
         yield replace(problem, may_follow_from=tuple(causes))
     elif affected:
@@ -342,7 +344,7 @@ def _stopped_group_notes(detail: GroupDetail, parts: Sequence[GroupPartition]) -
     """Yield a note for a group that may be a finished job. It has a time lag if it may also be a recent outage."""
     since = _stopped_since(detail, parts)
     waited_s = max(map(unread_s, parts))
-    has_traffic = waited_s < INACTIVE_S or any(part.pace and part.pace.written for part in parts)
+    has_traffic = waited_s < INACTIVE_S or any(part.throughput and part.throughput.written for part in parts)
     if has_traffic and (detail.read_at or 0.0) - (since or 0.0) < INACTIVE_S and not is_disposable(detail):
         yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, time_lag_s=waited_s)
     elif waited_s >= INACTIVE_S or detail.stopped_at is not None:
@@ -357,7 +359,7 @@ def _overdue_commit_notes(detail: GroupDetail) -> Iterator[Problem]:
         since = (detail.read_at or 0.0) - waited_s
         time_lag_s = max(waited_s, as_consumed(detail).behind_s or 0.0)
         note = _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, time_lag_s=time_lag_s)
-        yield replace(note, about=ProblemSubject(group=detail.name, place="no-commits"))
+        yield replace(note, subject=ProblemSubject(group=detail.name, place="no-commits"))
 
 
 def _stopped_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> float | None:
@@ -372,7 +374,7 @@ def _other_topic_notes(detail: GroupDetail) -> Iterator[Problem]:
             ProblemKind.GROUP_BEHIND,
             ProblemSubject(group=detail.name, place="other-topics"),
             Severity.NOTE,
-            effect=ProblemImpact(records=sum(part.lag or 0 for part in parts)),
+            impact=ProblemImpact(records=sum(part.lag or 0 for part in parts)),
             next=SuggestedAction.WHY,
             reason=topics[0] + and_more(len(topics) - 1),
         )
@@ -391,8 +393,8 @@ def _build_problem(
     """Build a problem about the group, with its lag and lag growth as the effect."""
     growth = None if detail.trend is None else round(detail.trend, 1)
     time_lag_s = time_lag_s and time_lag_s // _MINUTE_S * _MINUTE_S
-    effect = ProblemImpact(records=detail.lag, growth=growth, lost=lost, behind_s=time_lag_s, members=members)
-    return Problem(kind, ProblemSubject(group=detail.name), severity, since, effect, SuggestedAction.WHY)
+    impact = ProblemImpact(records=detail.lag, growth=growth, lost=lost, behind_s=time_lag_s, members=members)
+    return Problem(kind, ProblemSubject(group=detail.name), severity, since, impact, SuggestedAction.WHY)
 
 
 def _stalled_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> float | None:
@@ -445,7 +447,7 @@ def _suspect_brokers(found: _Assessment, unavailable: Sequence[Broker]) -> Seque
     """Return the unavailable brokers that went down before, or shortly after, the group's problems began."""
     if not unavailable:
         return unavailable
-    since = [problem.since for problem in found.problems if problem.about.place is None]
+    since = [problem.since for problem in found.problems if problem.subject.place is None]
     until = max((inf if at is None else at + _CAUSE_WINDOW_S for at in since), default=-inf)
     return [broker for broker in unavailable if (broker.since or 0.0) <= until]
 

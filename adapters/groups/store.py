@@ -462,12 +462,14 @@ class GroupStore:
             if name in self._reports:
                 before = details.pop(name, None)
                 details[name] = detail
-                self._cached_partitions += len(detail.parts or ()) - len((before and before.parts) or ())
+                self._cached_partitions += len(detail.partitions or ()) - len(
+                    (before and before.partitions) or ()
+                )
         self._publish(details=details)
         excess = self._cached_partitions - MAX_CACHED_PARTITIONS
         if excess > 0:
             protected = {*rebuilt, *self.visible}
-            oldest = (name for name, detail in details.items() if detail.parts and name not in protected)
+            oldest = (name for name, detail in details.items() if detail.partitions and name not in protected)
             self._evict_groups(list(islice(oldest, 1 + len(details) * excess // self._cached_partitions)))
 
     def _build_detail(
@@ -480,11 +482,11 @@ class GroupStore:
         stopped_at, topics = record.stopped or (None, None)
         return GroupDetail(
             name=name,
-            seen=report.seen,
-            parts=parts,
+            description=report.seen,
+            partitions=parts,
             reason=report.reason,
             read_at=read_at,
-            past=record.lags,
+            lag_history=record.lags,
             is_partial=report.is_partial,
             steady_since=presence.steady_since,
             last_member_at=presence.last_member_at,
@@ -499,7 +501,7 @@ class GroupStore:
         details = dict(self.view.details)
         for name in names:
             detail = details.pop(name, None)
-            self._cached_partitions -= len((detail and detail.parts) or ())
+            self._cached_partitions -= len((detail and detail.partitions) or ())
             self._reports.pop(name, None)
             self._series.pop(name, None)
             self._ledger.of(name).shrink()

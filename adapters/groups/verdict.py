@@ -135,12 +135,15 @@ def has_finished_run(detail: GroupDetail) -> bool:
     """Return whether a job has just caught up and left, going by the produce rate instead of record timestamps."""
     if has_members(detail) or detail.last_member_at is None or (absent_s(detail) or 0.0) >= FAR_BEHIND_S:
         return False
-    parts = as_consumed(detail).parts
+    parts = as_consumed(detail).partitions
     activity = detail.activity
     if not parts or detail.is_partial or activity.stuck or activity.restarted:
         return False
     return all(
-        part.lost == 0 and part.lag is not None and part.pace and part.lag <= FAR_BEHIND_S * part.pace.written
+        part.lost == 0
+        and part.lag is not None
+        and part.throughput
+        and part.lag <= FAR_BEHIND_S * part.throughput.written
         for part in parts
     )
 

@@ -61,7 +61,7 @@ class WaitingGroups:
         for name, detail in groups.details.items():
             entry = before.get(name)
             if entry is None or entry[0] is not detail:
-                parts = (part for part in detail.parts or () if (part.topic, part.index) in found)
+                parts = (part for part in detail.partitions or () if (part.topic, part.index) in found)
                 entry = (
                     detail,
                     {(p.topic, p.index): -1 if p.committed is None else p.committed for p in parts},
@@ -81,7 +81,7 @@ def _has_all_groups(groups: GroupsSnapshot) -> bool:
     """Return whether the offsets of every group have been read."""
     is_listed = groups.is_listed and not (groups.faults or groups.offline)
     details = map(groups.details.get, groups.by_name)
-    return is_listed and all(detail is not None and detail.parts is not None for detail in details)
+    return is_listed and all(detail is not None and detail.partitions is not None for detail in details)
 
 
 def _with_groups(

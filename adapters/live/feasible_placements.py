@@ -11,10 +11,10 @@ from ktui.adapters.problems.model import Problem, SuggestedAction
 def placement_obstacle(snapshot: ClusterSnapshot, problem: Problem) -> str | None:
     """Return why the reassignment or balance that a problem suggests would be refused, or None if it may work."""
     if problem.next is SuggestedAction.FREE_SPACE:
-        reason = _why_not_balance(snapshot, problem.about.broker)
+        reason = _why_not_balance(snapshot, problem.subject.broker)
         return reason and f"{reason}, so enlarge the disk or lower the retention"
     factor = problem.replication_factor
-    topic = snapshot.topics.get(problem.about.topic or "")
+    topic = snapshot.topics.get(problem.subject.topic or "")
     if not can_reach_factor(polled_brokers(snapshot), factor, topic):
         return f"fewer than {factor} brokers can take replicas now"
     return None

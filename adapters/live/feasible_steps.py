@@ -37,7 +37,7 @@ def with_feasible_step(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
 def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAction, str] | None:
     if snapshot.has_no_controller or snapshot.is_unanswered:
         return SuggestedAction.INVESTIGATE, "no change is possible until the brokers and a controller respond"
-    about = problem.about
+    subject = problem.subject
     match problem.next:
         case SuggestedAction.ELECT if not count_displaced_leaders(snapshot.topics):
             return SuggestedAction.WAIT, "the preferred leaders are not in sync yet"
@@ -47,7 +47,7 @@ def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAct
 
             if reason := placement_obstacle(snapshot, problem):
                 return SuggestedAction.INVESTIGATE, reason
-        case SuggestedAction.ADD_VOTER if snapshot.quorum is not None and about.controller is not None:
-            if not is_caught_up(replicas_of(snapshot.quorum, about.controller)[0]):
+        case SuggestedAction.ADD_VOTER if snapshot.quorum is not None and subject.controller is not None:
+            if not is_caught_up(replicas_of(snapshot.quorum, subject.controller)[0]):
                 return SuggestedAction.WAIT, "it must first catch up with the metadata log"
     return None

@@ -199,7 +199,7 @@ class SnapshotReducer:
     def _apply_brokers(self, event: BrokersChanged, mode: Mode) -> None:
         """Store the brokers that a source reports as registered."""
         self._sources.registered[event.stamp.source] = tuple(sorted(event.brokers, key=lambda b: b.id))
-        if event.is_whole:
+        if event.is_complete:
             self.brokers.keep_only([broker.id for broker in event.brokers])
         self._observer.brokers(event.stamp, mode, is_fresh=True)
         self._update_min_isr_strictness(event.stamp)

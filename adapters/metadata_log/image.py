@@ -144,7 +144,7 @@ def build_events(
     if journal.has_new_leader:
         events.append(ControllerChanged(stamp, active_controller(state)))
     if journal.has_new_brokers:
-        events.append(BrokersChanged(stamp, state.members.list_brokers(), is_whole=True))
+        events.append(BrokersChanged(stamp, state.members.list_brokers(), is_complete=True))
     events.extend(
         ConfigsChanged(stamp, kind, name, changes) for (kind, name), changes in journal.configs.items()
     )

@@ -218,7 +218,7 @@ def _group_readings(view: GroupsSnapshot) -> Mapping[str, object]:
 
 def _count_group_partitions(view: GroupsSnapshot) -> int:
     """Return the total number of partitions across all consumer groups."""
-    return sum(len(detail.parts or ()) for detail in view.details.values())
+    return sum(len(detail.partitions or ()) for detail in view.details.values())
 
 
 def _live_topic_names(topics: TopicMap) -> set[str]:

@@ -73,8 +73,8 @@ def write_groups(
         if detail is None or (detail.read_at or 0.0) < read_after:
             continue
         writer.subject = SampleSubject(group=detail.name)
-        if detail.seen is not None:
-            writer.add(MEMBERS, format_labels(consumergroup=detail.name), len(detail.seen.members))
+        if detail.description is not None:
+            writer.add(MEMBERS, format_labels(consumergroup=detail.name), len(detail.description.members))
         _GroupMetricsWriter(writer, detail, starts, is_shared=listed.type is GroupType.SHARE).write(topics)
 
 
@@ -100,7 +100,7 @@ class _GroupMetricsWriter:
         detail = self._detail
         exported = list[GroupPartition]()
         assigned = _assigned_topics(detail)
-        for name, topic_parts in groupby(detail.parts or (), attrgetter("topic")):
+        for name, topic_parts in groupby(detail.partitions or (), attrgetter("topic")):
             topic = topics.get(name)
             parts = list(topic_parts)
             if topic is None or topic.is_deleting or parts[0].is_hidden:
@@ -205,7 +205,7 @@ def _assigned_topics(detail: GroupDetail) -> frozenset[str]:
 
     The lag on a topic that the group no longer consumes would grow forever.
     """
-    description = detail.seen
+    description = detail.description
     if description is None or not description.is_assigned:
         return frozenset()
     return frozenset(topic for member in description.members for topic in member.assigned or ())

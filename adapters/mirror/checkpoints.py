@@ -88,7 +88,7 @@ async def mark_standby_groups(
     client: KafkaClient, topics: TopicMap, groups: Collection[str], details: Mapping[str, GroupDetail]
 ) -> Mapping[str, GroupDetail]:
     """Mark the standby groups for a command. Nothing is sent unless a topic's or group's name shows MirrorMaker."""
-    if not any(detail.parts and not has_members(detail) for detail in details.values()):
+    if not any(detail.partitions and not has_members(detail) for detail in details.values()):
         return details
     aliases = {*aliases_of(topics, MirrorLog.CHECKPOINTS), *filter(None, map(worker_group_alias, groups))}
     checkpointed = await read_checkpointed(client, aliases, {}, topics)

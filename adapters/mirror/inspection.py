@@ -22,11 +22,11 @@ class StandbyAwareInspection(GroupInspection):
 
     async def poll(self) -> GroupFacts:
         facts = await super().poll()
-        if not facts.is_empty or not facts.parts:
+        if not facts.is_empty or not facts.partitions:
             self._standby_read_at = 0.0
             return facts
         if facts.now - self._standby_read_at >= _REFRESH_INTERVAL_S:
-            committed = {part.key: part.committed for part in facts.parts}
+            committed = {part.key: part.committed for part in facts.partitions}
             activity = GroupActivity(committed, active_at=last_member_left_at(facts) or 0.0)
             self._standby_of = await read_standby_source(
                 self._client, self._snapshot().topics, self.group, activity

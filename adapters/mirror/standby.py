@@ -27,7 +27,7 @@ class GroupActivity(NamedTuple):
 
     @classmethod
     def of(cls, detail: GroupDetail) -> GroupActivity:
-        committed = {(part.topic, part.index): part.committed for part in detail.parts or ()}
+        committed = {(part.topic, part.index): part.committed for part in detail.partitions or ()}
         active_at = max(detail.last_member_at or 0.0, (detail.stopped_at or 0.0) - _SYNC_DELAY_S)
         return cls(committed, detail.read_at or 0.0, active_at)
 
@@ -79,15 +79,15 @@ def lacks_consumers(detail: GroupDetail) -> bool:
 def as_standby(detail: GroupDetail, checkpointed: CheckpointedGroups) -> GroupDetail:
     """Return the group as a standby if only MirrorMaker moves its offsets, and otherwise unchanged."""
     found = checkpointed.get(detail.name)
-    if found is None or not detail.parts or has_members(detail):
+    if found is None or not detail.partitions or has_members(detail):
         return detail
     if not found.is_standby(GroupActivity.of(detail)):
         return detail
     parts = (
         replace(part, status=LagStatus.OK) if part.status in (LagStatus.STOPPED, None) else part
-        for part in detail.parts
+        for part in detail.partitions
     )
-    return replace(detail, parts=tuple(parts), standby_of=found.source)
+    return replace(detail, partitions=tuple(parts), standby_of=found.source)
 
 
 class StandbyMarker:

@@ -325,7 +325,7 @@ class BrokersPoller(Poller):
         stamp = self.state.stamp()
         self.state.emit(
             ClusterIdentified(stamp, response.cluster_id, None),
-            BrokersChanged(stamp, list(brokers.values()), is_whole=response.reports_fenced),
+            BrokersChanged(stamp, list(brokers.values()), is_complete=response.reports_fenced),
         )
         if brokers != before:
             self._on_change(bool(before))

@@ -81,7 +81,7 @@ class EachControllerPoller(Poller):
             self._is_needed.set()
         if self.is_quorum_unhealthy and not was_unhealthy:
             # The leader has heard from every voter since, so an earlier failure does not date this outage.
-            self._last_results = tuple(last for last in self._last_results if last.answers)
+            self._last_results = tuple(last for last in self._last_results if last.responds)
         if self.is_quorum_unhealthy is not was_unhealthy:
             self.hurry()
 
@@ -129,7 +129,7 @@ class EachControllerPoller(Poller):
 
         Most clients cannot reach the controllers at all, whether or not those are running.
         """
-        if probe.answers is not False:
+        if probe.responds is not False:
             return probe
         # A controller with other security settings closes connections, and so shows that no firewall refuses them.
         is_accepted = any(evidence_of(other) is Evidence.CLOSED for other in self._errors.values())
@@ -141,11 +141,11 @@ class EachControllerPoller(Poller):
             # The controller is gone, so guesses about the security settings would mislead.
             is_closed = isinstance(error, ConnectError) and error.kind is FailureKind.CLOSED
             return replace(probe, reason=CLOSED_WITH_PROVEN_SETTINGS) if is_closed else probe
-        return replace(probe, answers=None, is_silent=evidence_of(error) is Evidence.SILENCE)
+        return replace(probe, responds=None, is_silent=evidence_of(error) is Evidence.SILENCE)
 
     def _is_route_open(self, probe: ControllerProbe, probes: Sequence[ControllerProbe]) -> bool:
         """Return whether a controller would respond to ktui if it were running."""
-        if any(other.answers for other in probes):
+        if any(other.responds for other in probes):
             return True
         if evidence_of(self._errors[probe.address]) is Evidence.NO_ROUTE:
             return False  # ktui's own resolver or tunnel may have failed.
@@ -193,7 +193,7 @@ class EachControllerPoller(Poller):
         Once is enough if the leader confirms the silence. Far from the cluster, twice can use up a command's timeout.
         """
         result, is_silent = await self._query_controller(controller, address)
-        was_down = any(last.address == result.address and not last.answers for last in self._last_results)
+        was_down = any(last.address == result.address and not last.responds for last in self._last_results)
         if is_silent and not was_down and controller not in self._absent:
             result, _ = await self._query_controller(controller, address)
         return result
@@ -237,15 +237,15 @@ class EachControllerPoller(Poller):
             ),
             None,
         )
-        if before is not None and before.answers is result.answers:
+        if before is not None and before.responds is result.responds:
             since = before.since
-        elif result.answers:
+        elif result.responds:
             since = None if before is None else now
         else:
             since = self._last_contact_at.get(key)
-        if result.answers:
+        if result.responds:
             self._last_contact_at[key] = now
-        is_reported_by_leader = result.answers and self._has_leader
+        is_reported_by_leader = result.responds and self._has_leader
         return replace(
             result,
             since=since,

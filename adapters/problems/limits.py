@@ -40,7 +40,7 @@ class ProblemLimits:
 
     def ignores(self, problem: Problem) -> bool:
         """Return whether an ignore pattern matches the problem's kind or key, or that kind for its whole group."""
-        group = problem.about.group
+        group = problem.subject.group
         if group is not None and self.ignores_key(f"{problem.kind}:{group}"):
             return True
         return self.ignores_key(str(problem.kind)) or self.ignores_key(problem.key)
@@ -75,12 +75,12 @@ class ProblemLimits:
         """Return whether a group has lagged for less than its allowance. If the start is unknown, it may have
         lagged longer.
         """
-        name = problem.about.group
+        name = problem.subject.group
         if name is None or problem.since is None or problem.kind not in LAG_KINDS:
             return False
         lag_s = now - problem.since
         # The time lag can be shorter: its topics may have been idle, or it may trail at a constant distance.
-        return min(lag_s, problem.effect.behind_s or lag_s) < self.allowance_s(name)
+        return min(lag_s, problem.impact.behind_s or lag_s) < self.allowance_s(name)
 
     def must_run(self, group: str) -> bool:
         return any(fnmatchcase(group, pattern) for pattern in self.always_running)

@@ -236,11 +236,11 @@ class Problem:
     """One detected problem, with its subject, severity and impact. The same object is reused until it changes."""
 
     kind: ProblemKind
-    about: ProblemSubject
+    subject: ProblemSubject
     severity: Severity
     since: float | None = None
     """The start time in seconds since the epoch, from the best source, or None if it predates the first check."""
-    effect: ProblemImpact = NO_EFFECT
+    impact: ProblemImpact = NO_EFFECT
     next: SuggestedAction = SuggestedAction.INVESTIGATE
     reason: str | None = None
     """The explanation, as worded by the source that reported the problem."""
@@ -276,7 +276,7 @@ class Problem:
     """The problem's stable identifier, which stays the same if the problem resolves and recurs."""
 
     def __post_init__(self) -> None:
-        object.__setattr__(self, "key", problem_key(self.kind, self.about))
+        object.__setattr__(self, "key", problem_key(self.kind, self.subject))
 
     @property
     def counts(self) -> bool:
@@ -294,7 +294,14 @@ class Problem:
         return self.severity is not Severity.NOTE and not self.is_snoozed
 
 
-def problem_key(kind: ProblemKind, about: ProblemSubject) -> str:
+def problem_key(kind: ProblemKind, subject: ProblemSubject) -> str:
     """Return a problem's stable key, such as `broker-missing:3`, `group-stuck:reports` or `disk-full:2:/var/kafka`."""
-    parts = (about.broker, about.controller, about.topic, about.group, about.connector, about.place)
+    parts = (
+        subject.broker,
+        subject.controller,
+        subject.topic,
+        subject.group,
+        subject.connector,
+        subject.place,
+    )
     return ":".join((str(kind), *(str(part) for part in parts if part is not None)))

@@ -43,9 +43,9 @@ def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
     brokers = of(*_BROKER_KINDS)
     awaited = {broker for problem in brokers for broker in problem.start_first or ()}
     brokers += [
-        each for each in listed if each.kind is ProblemKind.BROKER_FENCED and each.about.broker in awaited
+        each for each in listed if each.kind is ProblemKind.BROKER_FENCED and each.subject.broker in awaited
     ]
-    broker_ids = {problem.about.broker for problem in brokers}
+    broker_ids = {problem.subject.broker for problem in brokers}
     is_zookeeper_suspected = any(problem.blocked_by and problem.failure for problem in brokers)
     steps: list[RecoveryStep] = [(_CHECK_ZOOKEEPER,)] if is_zookeeper_suspected else []
     voters: set[int] = set()
@@ -53,17 +53,17 @@ def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
         if problem.next is not SuggestedAction.START:
             is_down = problem.next is not SuggestedAction.CHECK_NETWORK
             steps += [(problem,)] if is_down and not problem.explained_by else []
-        elif problem.about.controllers and broker_ids.issuperset(problem.about.controllers):
-            voters.update(problem.about.controllers)  # combined nodes, which return with their brokers
+        elif problem.subject.controllers and broker_ids.issuperset(problem.subject.controllers):
+            voters.update(problem.subject.controllers)  # combined nodes, which return with their brokers
         else:
             steps.append((problem,))
     if unreachable := of(ProblemKind.CLUSTER_UNREACHABLE):
         if unreachable[0].may_be_network:  # which would explain the other steps too
             return [tuple(unreachable), *steps]
         return [*steps, tuple(unreachable)]
-    steps += _broker_steps([problem for problem in brokers if problem.about.broker in voters])
-    steps += _broker_steps([problem for problem in brokers if problem.about.broker not in voters])
-    spare = (each for each in of(ProblemKind.CONTROLLER_MISSING) if each.about.controller not in broker_ids)
+    steps += _broker_steps([problem for problem in brokers if problem.subject.broker in voters])
+    steps += _broker_steps([problem for problem in brokers if problem.subject.broker not in voters])
+    spare = (each for each in of(ProblemKind.CONTROLLER_MISSING) if each.subject.controller not in broker_ids)
     return steps + [(each,) for each in spare if each.explained_by is None]
 
 
@@ -72,13 +72,13 @@ def _active_and_required(problems: Sequence[Problem]) -> list[Problem]:
     listed = [problem for problem in problems if problem.affects_health]
     blockers = {problem.blocked_by for problem in listed}
     listed += [problem for problem in problems if problem.kind in blockers and not problem.affects_health]
-    down = {problem.about.broker: problem for problem in problems if problem.kind in _DOWN_KINDS}
+    down = {problem.subject.broker: problem for problem in problems if problem.kind in _DOWN_KINDS}
     included = {broker for broker, problem in down.items() if problem.affects_health}
     for problem in listed:  # This also visits the appended brokers, which may wait for others.
         for broker in set(problem.start_first or ()) - included:
             included.add(broker)
             ignored = replace(
-                problem, about=ProblemSubject(broker=broker), start_first=None, may_be_running=False
+                problem, subject=ProblemSubject(broker=broker), start_first=None, may_be_running=False
             )
             listed.append(down.get(broker, ignored))
     return listed
@@ -87,7 +87,7 @@ def _active_and_required(problems: Sequence[Problem]) -> list[Problem]:
 def _broker_steps(pending: Sequence[Problem]) -> Iterator[RecoveryStep]:
     """Yield the brokers in groups, each broker after those that have newer data."""
     while pending:
-        ids = {problem.about.broker for problem in pending}
+        ids = {problem.subject.broker for problem in pending}
         ready = [problem for problem in pending if ids.isdisjoint(problem.start_first or ())] or pending
         first = min(ready, key=lambda problem: problem.may_be_running)
         step = {
@@ -96,7 +96,7 @@ def _broker_steps(pending: Sequence[Problem]) -> Iterator[RecoveryStep]:
             if (problem.kind, problem.next, problem.may_be_running)
             == (first.kind, first.next, first.may_be_running)
         }
-        yield tuple(sorted(step.values(), key=lambda problem: problem.about.broker or 0))
+        yield tuple(sorted(step.values(), key=lambda problem: problem.subject.broker or 0))
         pending = [problem for problem in pending if problem.key not in step]
 
 
@@ -109,7 +109,7 @@ def with_prerequisites(problems: Sequence[Problem]) -> list[Problem]:
         replace(problem, blocked_by=blocker.kind, first_may_be_running=blocker.may_be_running)
         if blocker is not None
         and problem.kind is ProblemKind.BROKER_MISSING
-        and problem.about.broker not in blocker.about.controllers
+        and problem.subject.broker not in blocker.subject.controllers
         else problem
         for problem in problems
     ]
@@ -117,11 +117,11 @@ def with_prerequisites(problems: Sequence[Problem]) -> list[Problem]:
 
 def _with_voter_order(problems: Sequence[Problem]) -> list[Problem]:
     """Give the controllers of combined nodes their brokers' start order, since starting one starts both."""
-    brokers = {problem.about.broker: problem for problem in problems if problem.kind in _BROKER_KINDS}
+    brokers = {problem.subject.broker: problem for problem in problems if problem.kind in _BROKER_KINDS}
 
     def ordered(problem: Problem) -> Problem:
-        about = problem.about
-        nodes = about.controllers if about.controller is None else (about.controller,)
+        subject = problem.subject
+        nodes = subject.controllers if subject.controller is None else (subject.controller,)
         if problem.next is not SuggestedAction.START or not all(node in brokers for node in nodes):
             return problem
         voters = [brokers[node] for node in nodes]
@@ -129,7 +129,7 @@ def _with_voter_order(problems: Sequence[Problem]) -> list[Problem]:
             return problem
         if problem.kind is ProblemKind.CONTROLLER_MISSING:
             return replace(problem, start_first=voters[0].start_first)
-        order = (voter.about.broker for step in _broker_steps(voters) for voter in step)
+        order = (voter.subject.broker for step in _broker_steps(voters) for voter in step)
         return replace(problem, start_first=tuple(node for node in order if node is not None))
 
     return list(map(ordered, problems))

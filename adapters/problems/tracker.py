@@ -70,7 +70,7 @@ class ProblemsSnapshot:
         start_times = (
             problem.since
             for problem in self.problems
-            if problem.about.group == name and not problem.is_at_least
+            if problem.subject.group == name and not problem.is_at_least
         )
         return min((since for since in start_times if since is not None), default=None)
 
@@ -182,14 +182,14 @@ def _sort_key(problem: Problem) -> tuple[float, ...]:
 
     Cluster-wide outages come first, because they block the repair of everything else.
     """
-    effect = problem.effect
+    impact = problem.impact
     return (
         problem.next is not SuggestedAction.AUTHENTICATE,  # The other problems may be out of date.
         _SEVERITY_RANK[problem.severity],
         problem.kind not in _CLUSTER_WIDE_KINDS,
-        -(effect.offline + effect.refuse_writes),
+        -(impact.offline + impact.refuse_writes),
         _KIND_RANK[problem.kind],
-        -effect.partitions,
-        -(effect.records or 0),
+        -impact.partitions,
+        -(impact.records or 0),
         problem.since or 0.0,
     )

@@ -88,8 +88,8 @@ def _controller_liveness(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]
         return
     gone = confirmed_down_controllers(snapshot.controllers)
     for controller in snapshot.controllers:
-        if controller.id is not None and (controller.answers or controller in gone):
-            yield controller.id, bool(controller.answers)
+        if controller.id is not None and (controller.responds or controller in gone):
+            yield controller.id, bool(controller.responds)
 
 
 def _is_following(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
@@ -103,7 +103,7 @@ def unexplained_problems(
 ) -> Iterator[str]:
     """Yield the keys of critical and under-replication problems that the restarting nodes do not explain."""
     for problem in problems:
-        about = problem.about
+        about = problem.subject
         is_broken = problem.severity is Severity.RED or problem.kind in _OUT_OF_SYNC_KINDS
         if not is_broken or about.broker in restarting or about.controller in restarting:
             continue
@@ -115,11 +115,11 @@ def _is_caused_by_restart(problem: Problem, snapshot: ClusterSnapshot, restartin
     """Return whether this is a partition problem whose partitions all have a replica on a restarting broker."""
     if problem.kind not in _PARTITION_PROBLEMS or not restarting:
         return False
-    topic = snapshot.topics.get(problem.about.topic or "")
+    topic = snapshot.topics.get(problem.subject.topic or "")
     if topic is None:
         return True  # It summarizes many unnamed topics. If it outlasts the restart, it is reported then.
     return all(
         not frozenset(restarting).isdisjoint(partition_at(topic.table, index).replicas)
-        for index in problem.about.partitions
+        for index in problem.subject.partitions
         if index < topic.partition_count
     )

@@ -67,20 +67,20 @@ def _transaction_problem(transaction: PartitionTransaction, now: float) -> Probl
         reason = transaction.verdict.reason or _COMPLETING_REASON
     else:
         return None
-    about = ProblemSubject(
+    subject = ProblemSubject(
         topic=transaction.topic,
         partitions=(transaction.partition,),
         place=str(transaction.partition),
         start_offset=transaction.start_offset,
         waiting_groups=groups[:MAX_NAMED_GROUPS],
     )
-    effect = ProblemImpact(held_back=transaction.held_back, groups_waiting=len(groups) or None)
+    impact = ProblemImpact(held_back=transaction.held_back, groups_waiting=len(groups) or None)
     return Problem(
         kind=kind,
-        about=about,
+        subject=subject,
         severity=severity,
         since=since,
-        effect=effect,
+        impact=impact,
         next=step,
         reason=reason,
         is_at_least=transaction.predates_scans,
@@ -94,9 +94,11 @@ def _with_overflow(problems: Sequence[Problem]) -> list[Problem]:
         of_kind = sorted((p for p in problems if p.kind is kind), key=lambda p: (p.since or 0.0, p.key))
         listed += of_kind[:MAX_LISTED_PARTITIONS]
         if rest := of_kind[MAX_LISTED_PARTITIONS:]:
-            effect = ProblemImpact(count=len(rest), held_back=sum(p.effect.held_back or 0 for p in rest))
-            about = ProblemSubject(place="*")
+            impact = ProblemImpact(count=len(rest), held_back=sum(p.impact.held_back or 0 for p in rest))
+            subject = ProblemSubject(place="*")
             listed.append(
-                replace(rest[0], about=about, effect=effect, next=SuggestedAction.INVESTIGATE, reason=None)
+                replace(
+                    rest[0], subject=subject, impact=impact, next=SuggestedAction.INVESTIGATE, reason=None
+                )
             )
     return listed

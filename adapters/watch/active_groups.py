@@ -48,7 +48,11 @@ class ActiveGroups:
 
     def _follow(self, view: GroupsSnapshot, snapshot: ClusterSnapshot, now: float) -> None:
         """Update the ledger from a snapshot, for callers whose poller does not share it."""
-        live = (each for each in view.details.values() if each.seen is not None and each.seen.is_live)
+        live = (
+            each
+            for each in view.details.values()
+            if each.description is not None and each.description.is_live
+        )
         self.ledger.remember(
             {
                 each.name: LastActive(each.last_member_at, each.assigned_topics)

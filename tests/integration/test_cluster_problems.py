@@ -91,7 +91,7 @@ def test_stopped_broker_is_reported_missing_until_it_restarts(watcher: Watcher) 
     cluster = watcher.real.cluster
     cluster.inject_fault(FaultAction.STOP, "broker-3")
     (problem,) = watcher.wait("a broker says goodbye", "amber broker-missing:3").counted_problems
-    assert (problem.next, problem.is_at_least, problem.effect.offline) == (SuggestedAction.START, False, 0)
+    assert (problem.next, problem.is_at_least, problem.impact.offline) == (SuggestedAction.START, False, 0)
     # For a second after the broker's last metadata fetch, a new process assumes that the broker still runs.
     wait_until(
         lambda: all(each["next"] != "check broker 3" for each in watcher.status().values()),
@@ -148,8 +148,8 @@ def test_broker_that_is_still_catching_up_is_reported_as_the_cause_of_under_repl
         refusing = view.by_key["under-min-isr:refusing"]
         lagging = view.by_key["under-replicated:lagging"]
         assert {refusing.explained_by, lagging.explained_by} == {"broker-catching-up:3"}
-        assert (refusing.effect.refuse_writes, refusing.next) == (1, SuggestedAction.INVESTIGATE)
-        assert (lagging.effect.partitions, lagging.next) == (1, SuggestedAction.INVESTIGATE)
+        assert (refusing.impact.refuse_writes, refusing.next) == (1, SuggestedAction.INVESTIGATE)
+        assert (lagging.impact.partitions, lagging.next) == (1, SuggestedAction.INVESTIGATE)
         assert {*watcher.status()} == {*wrong}
         watcher.check_late_console(*wrong)
         real.done(*shlex.split(watcher.status()[slowed]["next"])[1:])
@@ -169,7 +169,7 @@ def test_stalled_reassignment_is_reported_until_the_throttle_is_removed(throttle
         fill(watcher, "moved")
         real.done("partition", "reassign", "--move", "moved:0=2", "--execute", "--no-wait")
         view = watcher.wait("a move stands still", "amber move-stuck:moved")
-        assert view.by_key["move-stuck:moved"].about.partitions == (0,)
+        assert view.by_key["move-stuck:moved"].subject.partitions == (0,)
         real.done("partition", "reassignments", "--clear-throttle")
         watcher.wait("it gets on")
     finally:
@@ -211,7 +211,7 @@ def test_command_suggested_by_status_restores_the_preferred_leaders_after_a_brok
             "leaders are away",
             lambda view: not view.counted_problems and str(ProblemKind.LEADERS_AWAY) in view.by_key,
         )
-        assert (view.by_key["leaders-away"].effect.count or 0) >= 2
+        assert (view.by_key["leaders-away"].impact.count or 0) >= 2
         listed = watcher.listed()
         assert "leaders-away" in listed, watcher.real.client.topic("led")
         watcher.real.done(*shlex.split(listed["leaders-away"]["next"])[1:])

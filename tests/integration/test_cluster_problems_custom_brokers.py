@@ -95,7 +95,7 @@ def test_failed_log_directory_is_reported_as_the_cause_of_offline_and_under_repl
             ),
         )
         (lost,) = view.counted_problems
-        assert 1 <= lost.effect.offline < lost.effect.partitions
+        assert 1 <= lost.impact.offline < lost.impact.partitions
         for key in ("partitions-offline:there", "under-replicated:also-there"):
             assert view.by_key[key].explained_by == lost.key
         assert [*watcher.status()] == [wrong]
@@ -185,7 +185,7 @@ def test_expiring_broker_certificate_is_a_warning_with_20_days_left_and_critical
             )
             (problem,) = view.counted_problems
             assert (problem.kind, problem.next) == ("certificate-ends", SuggestedAction.RENEW)
-            assert (problem.effect.left_s or 0) // 86_400 == days - 1
+            assert (problem.impact.left_s or 0) // 86_400 == days - 1
             assert [*watcher.status()] == [f"{severity} {problem.key}"]
         renew(400)
         watcher.wait("it is renewed")

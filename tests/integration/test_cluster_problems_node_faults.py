@@ -101,7 +101,7 @@ def test_broker_that_is_catching_up_on_several_topics_raises_a_single_problem_an
 
         key = "broker-catching-up:2"
         view = watcher.wait_for(
-            "it lags", lambda view: key in view.by_key and view.by_key[key].effect.count == 3
+            "it lags", lambda view: key in view.by_key and view.by_key[key].impact.count == 3
         )
         assert {view.by_key[f"under-replicated:{topic}"].explained_by for topic in topics} == {key}
         assert {*watcher.status()} - {"amber throttle-left"} == {f"amber {key}"}
@@ -138,7 +138,7 @@ def test_broker_is_reported_as_flapping_after_recovering_from_its_fourth_outage(
             )
 
         (problem,) = watcher.wait("it is flapping", "amber broker-flapping:2").counted_problems
-        assert problem.effect.count == 4
+        assert problem.impact.count == 4
         assert only_alert(hook, "broker-flapping:2")["next"] == "check broker 2"
 
 
@@ -168,7 +168,7 @@ def test_disk_replacement_is_reported_as_critical_when_a_broker_restarts_with_an
         (problem,) = watcher.wait("the disk is empty", f"red {key}").counted_problems
         # The controller either elects the empty replica or leaves the partition offline.
         assert real.client.topic("solo")[0].leader < 0 or real.bounds("solo") == (0, 0)
-        assert problem.effect.may_have_lost == 1
+        assert problem.impact.may_have_lost == 1
         new = stored_directory_id(real.cluster, "broker-2")
         assert watcher.status()[f"red {key}"]["about"] == {
             "broker": 2,
@@ -215,7 +215,7 @@ def test_quorum_voter_with_a_new_disk_is_reported_as_needing_replacement(
                 view.worst and (view.worst.key, view.worst.next) == ("no-controller", SuggestedAction.START)
             ),
         )
-        assert view.by_key["no-controller"].about.controllers == (2,)
+        assert view.by_key["no-controller"].subject.controllers == (2,)
 
 
 @pytest.mark.kraft

@@ -78,7 +78,7 @@ def test_failed_task_and_failed_connector_are_reported_until_fixed(
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
     row = f"red task-failed:{FAILING_SINK}"
     failed = console.wait("a task has failed before", row)[row]
-    assert (failed.effect.tasks_running, failed.effect.tasks, failed.next) == (0, 1, SuggestedAction.RESTART)
+    assert (failed.impact.tasks_running, failed.impact.tasks, failed.next) == (0, 1, SuggestedAction.RESTART)
     assert "Unrecognized token 'shipment'" in (failed.reason or "")
     since = status(connect)[row]["since"]
     assert since is not None, "the topic of the workers' states tells"

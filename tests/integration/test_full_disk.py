@@ -100,12 +100,12 @@ def test_broker_disk_usage_is_a_warning_at_90_percent_and_critical_at_97_percent
         wait_for("well at first")
         disk.fill(0.9)
         (amber,) = wait_for("a disk is used by 90%", "amber")
-        assert (amber.kind, amber.about.broker, amber.next) == (
+        assert (amber.kind, amber.subject.broker, amber.next) == (
             ProblemKind.DISK_FULL,
             1,
             SuggestedAction.INVESTIGATE,  # A single broker cannot be balanced.
         )
-        assert amber.effect.used == pytest.approx(0.9, abs=0.02)
+        assert amber.impact.used == pytest.approx(0.9, abs=0.02)
         disk.fill(0.97)
         (red,) = wait_for("a disk is used by 97%", "red")
         assert red.key == amber.key

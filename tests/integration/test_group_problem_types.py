@@ -133,4 +133,4 @@ def _check(ill: list[ExpectedProblems], rows: Mapping[str, Problem]) -> None:
         assert cause.since == pytest.approx(one.since, abs=SLACK_S), cause
         assert {other.explained_by for other in others} <= {cause.key}
         for name, least in one.effect.items():
-            assert getattr(cause.effect, name) >= least, cause
+            assert getattr(cause.impact, name) >= least, cause

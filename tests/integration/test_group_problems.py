@@ -58,7 +58,7 @@ def test_stuck_group_is_critical_until_it_makes_progress(cluster: Sandbox) -> No
             )
             problem = states[-1].problems.by_key[key]
             assert problem.severity is Severity.RED
-            assert (problem.effect.records or 0) >= 13
+            assert (problem.impact.records or 0) >= 13
             leave()
             groups.join(KINDS[0], name)
             wait_until(lambda: key not in states[-1].problems.by_key, SERVER_PATIENCE_S, "it is well")
@@ -107,7 +107,7 @@ def test_lagging_group_is_reported_as_critical_after_its_last_consumer_leaves(
 
         def is_critical() -> bool:
             problem = latest_state().problems.by_key.get(f"group-behind:{name}")
-            return problem is not None and (problem.severity, problem.effect.members) == (Severity.RED, 0)
+            return problem is not None and (problem.severity, problem.impact.members) == (Severity.RED, 0)
 
         wait_until(is_read, SERVER_PATIENCE_S, "it is seen with a member")
         leave()

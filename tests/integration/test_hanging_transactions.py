@@ -457,7 +457,7 @@ def test_ktui_reports_the_same_hanging_transactions_as_kafkas_find_hanging_comma
         def has_problems() -> bool:
             problems = console.feed.cluster_state.problems.by_key
             is_listed = {key for key in problems if "-transaction:" in key and "open" not in key} == expected
-            return is_listed and problems[f"hanging-transaction:{idle}:0"].about.waiting_groups == (idle,)
+            return is_listed and problems[f"hanging-transaction:{idle}:0"].subject.waiting_groups == (idle,)
 
         wait_until(has_problems, SERVER_PATIENCE_S, "the hanging transactions are problems")
     assert [kafka.change(abort_of(row))[0] for row in hanging if row["topic"] == OFFSETS] == [0]

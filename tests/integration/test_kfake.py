@@ -29,7 +29,7 @@ NO_USERS: Final = {"users": "does not support DescribeUserScramCredentials"}
 NO_ADMINISTRATION: Final = {
     **NO_USERS,
     "problems": "This server does not report: log dirs, reassignments",
-    "moves": "does not support ListPartitionReassignments",
+    "reassignments": "does not support ListPartitionReassignments",
     "acls": "does not support DescribeAcls",
     "quotas": "does not support DescribeClientQuotas",
 }
@@ -43,7 +43,9 @@ VARIANTS: Final = {
         ("under_min_isr", "at_min_isr"),
         {**NO_USERS, "problems": r"This server does not report: min\.insync\.replicas"},
     ),
-    "confluent": Variant(("-like", "confluent"), (), ("moving",), {"moves": "needs Describe on Cluster"}),
+    "confluent": Variant(
+        ("-like", "confluent"), (), ("moving",), {"reassignments": "needs Describe on Cluster"}
+    ),
 }
 
 
@@ -114,7 +116,11 @@ async def test_every_screen_opens_on_kfake_and_says_which_features_are_unsupport
     screens = await visit_every_screen(shell.address, 1, VARIANTS[name].screens)
     assert "OK so far (unknown: " in screens["overview"]
     if name != "confluent":  # A denied request is a failure, because an ACL could allow it.
-        assert {key for key, text in screens.items() if "▲" in text} <= {"may-stop", "why", "group-history"}
+        assert {key for key, text in screens.items() if "▲" in text} <= {
+            "safe-to-stop",
+            "why",
+            "group-history",
+        }
 
 
 def test_topic_create_succeeds_on_kfake_whichever_broker_is_the_bootstrap_server(shell: Shell) -> None:

@@ -65,12 +65,12 @@ def test_killed_broker_is_reported_as_critical_if_it_leaves_partitions_offline(
     # Until its leaders have moved, their partitions are offline too.
     (problem,) = watcher.wait_for(
         "its leaders have moved",
-        lambda view: [one.effect.offline for one in view.counted_problems] == [len(lost)],
+        lambda view: [one.impact.offline for one in view.counted_problems] == [len(lost)],
     ).counted_problems
     assert problem.key == "broker-missing:3"
     assert alone in lost
-    assert (problem.effect.offline, problem.next) == (len(lost), SuggestedAction.START)
-    assert problem.effect.topic == (alone if {*lost} == {alone} else None)
+    assert (problem.impact.offline, problem.next) == (len(lost), SuggestedAction.START)
+    assert problem.impact.topic == (alone if {*lost} == {alone} else None)
     assert problem.since is not None
     assert killed_at - SLACK_S <= problem.since <= time.time()
     (reported,) = watcher.status().values()
@@ -99,7 +99,7 @@ def test_problem_list_shows_only_cluster_unreachable_after_all_brokers_die(
     watcher.check_late_console(*both)
     cluster.inject_fault(FaultAction.KILL, "broker-1")
     (none,) = watcher.wait("all are killed", "red cluster-unreachable").counted_problems
-    assert none.effect.offline == watcher.live.snapshot.topics.partition_count
+    assert none.impact.offline == watcher.live.snapshot.topics.partition_count
     assert watcher.real.ktui("status").returncode == 2
     watcher.check_late_console("red cluster-unreachable")
     cluster.up()
@@ -119,7 +119,7 @@ def test_losing_one_of_three_controllers_is_a_warning_and_losing_two_is_critical
     (one,) = watcher.wait(
         "the active controller is killed", f"amber controller-missing:{first.id}"
     ).counted_problems
-    assert (one.effect.may_fail, one.next) == (0, SuggestedAction.START)
+    assert (one.impact.may_fail, one.next) == (0, SuggestedAction.START)
     assert [*watcher.status()] == [f"amber controller-missing:{first.id}"]
     watcher.check_late_console(f"amber controller-missing:{first.id}")
     cluster.inject_fault(FaultAction.KILL, f"controller-{others[0]}")
@@ -128,7 +128,7 @@ def test_losing_one_of_three_controllers_is_a_warning_and_losing_two_is_critical
     watcher.check_late_console("red no-controller")
     assert_writes_work(watcher, alone)
     cluster.inject_fault(FaultAction.KILL, f"controller-{others[1]}")
-    watcher.wait_for("all are killed", lambda view: view.worst and len(view.worst.about.controllers) == 3)
+    watcher.wait_for("all are killed", lambda view: view.worst and len(view.worst.subject.controllers) == 3)
     assert [*watcher.status()] == ["red no-controller"]
     watcher.check_late_console("red no-controller")
     assert_writes_work(watcher, alone)
@@ -163,7 +163,7 @@ def test_status_suggests_the_lag_diagnosis_command_for_a_group_that_is_stuck_on_
         sick = groups.stuck_record(KINDS[1])
         key = f"red group-stuck:{sick.group}"
         (problem,) = watcher.wait("a group is stuck", key).counted_problems
-        assert (problem.next, (problem.effect.records or 0) >= 13) == (SuggestedAction.WHY, True)
+        assert (problem.next, (problem.impact.records or 0) >= 13) == (SuggestedAction.WHY, True)
         (reported,) = watcher.status("--groups", "30s").values()
         assert (reported["key"], reported["next"]) == (problem.key, f"ktui group why {sick.group}")
     watcher.wait("the group is gone")

@@ -30,18 +30,18 @@ def test_problem_list_names_the_dead_controllers_while_the_quorum_is_lost(healed
         healed.inject_fault(FaultAction.KILL, "controller-102")
         view = wait_for(live, lambda view: "controller-missing:102" in view.by_key, SOON_S)
         assert view.worst is not None
-        assert view.worst.effect.may_fail == 0
+        assert view.worst.impact.may_fail == 0
         healed.inject_fault(FaultAction.KILL, "controller-101")
-        view = wait_for(live, lambda view: view.worst and len(view.worst.about.controllers) == 2, SOON_S)
+        view = wait_for(live, lambda view: view.worst and len(view.worst.subject.controllers) == 2, SOON_S)
         assert [problem.key for problem in view.counted_problems] == ["no-controller"]
         assert view.by_key["controller-missing:102"].reason == "connection refused"
-        assert {each.id: each.answers for each in live.snapshot.controllers} == {
+        assert {each.id: each.responds for each in live.snapshot.controllers} == {
             101: False, 102: False, 103: True,
         }  # fmt: skip
         with Live(target(healed.bootstrap_servers)) as late:
-            came = wait_for(late, lambda view: view.worst and view.worst.about.controllers, SOON_S)
+            came = wait_for(late, lambda view: view.worst and view.worst.subject.controllers, SOON_S)
             assert came.worst is not None
-            assert came.worst.about.controllers == (101, 102)
+            assert came.worst.subject.controllers == (101, 102)
         healed.inject_fault(FaultAction.RESTART, "controller-101")
         healed.inject_fault(FaultAction.RESTART, "controller-102")
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)

@@ -190,8 +190,8 @@ def test_recording_made_by_the_console_includes_group_lag_and_connector_failures
             detail = shown.groups().details.get(name)
             wrong = shown.problems() or NOT_CHECKED
             # The member may meet its record before or after it has read the other partition.
-            lags = {part.index: part.lag for part in (detail and detail.parts) or ()}
-            is_read = lags.get(1) == 13 and bool(detail.seen and detail.seen.members)
+            lags = {part.index: part.lag for part in (detail and detail.partitions) or ()}
+            is_read = lags.get(1) == 13 and bool(detail.description and detail.description.members)
             return is_read and "task-failed:leaky" in wrong.by_key
 
         with Live(of) as live:

@@ -77,7 +77,7 @@ def seen_by_both(
         "groups": [(group.name, group.type) for group in groups.listed],
         "connectors": {each.key: each.assignments for each in connectors.connectors or ()},
         "wrong": {
-            (each.key, each.severity) for each in problems.counted_problems if each.about.group is None
+            (each.key, each.severity) for each in problems.counted_problems if each.subject.group is None
         },
     }
 
@@ -187,8 +187,12 @@ def plant_a_leak(busy: WithConnect) -> None:
 def has_stuck_group(player: Player) -> bool:
     """Return whether the recording shows the stuck group with its lag and its member."""
     detail = player.shown.groups().details.get("reports")
-    is_read = detail is not None and detail.seen is not None and bool(detail.seen.members and detail.parts)
-    return is_read and any(each.about.group == "reports" for each in problems_in(player).problems)
+    is_read = (
+        detail is not None
+        and detail.description is not None
+        and bool(detail.description.members and detail.partitions)
+    )
+    return is_read and any(each.subject.group == "reports" for each in problems_in(player).problems)
 
 
 def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float, float]:

@@ -159,7 +159,8 @@ def test_reported_controller_matches_the_quorum_leader_across_a_failover(healed:
         assert live.snapshot.controller is not None
         assert live.snapshot.controller.source == "quorum"
         live.wait(
-            lambda s: [one.about.controller for one in check_controllers(s)] == [before.id], SERVER_PATIENCE_S
+            lambda s: [one.subject.controller for one in check_controllers(s)] == [before.id],
+            SERVER_PATIENCE_S,
         )
 
 

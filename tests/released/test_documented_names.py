@@ -13,8 +13,9 @@ import click
 import pytest
 
 from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS
+from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.cli.root import command_line
-from ktui.tui.profiles.config import COMMAND_ALIASES, SETTINGS
+from ktui.tui.profiles.config import SETTINGS
 
 ROOT: Final = Path(__file__).parents[2]
 DOCUMENTED: Final = tomllib.loads(Path(__file__).with_name("documented_names.toml").read_text())
@@ -55,7 +56,7 @@ def field_names() -> set[str]:
 
 EXISTING: Final[dict[str, Callable[[], Iterable[str]]]] = {
     "console_commands": lambda: BY_WORD,
-    "bindable_commands": lambda: (*BY_NAME, *COMMAND_ALIASES),
+    "bindable_commands": lambda: (*BY_NAME, *OLDER_NAMES),
     "keys": lambda: (f"{each.aliases[0]}={key}" for each in COMMANDS for key in each.keys.split(",")),
     "settings": lambda: SETTINGS,
     "variables": lambda: strings(text for text in sources() if "KTUI_" in text),

@@ -49,8 +49,10 @@ def detail(name: str, *parts: GroupPartition, members: Iterable[Member] = (READE
 
 BILLING = detail(
     "billing",
-    part(0, 900, 1_000, trend=-2.0, status=LagStatus.OK, behind_s=40.0, pace=GroupThroughput(12.0, 10.0)),
-    part(1, 1_000, 1_000, trend=0.0, status=LagStatus.OK, pace=NO_THROUGHPUT),
+    part(
+        0, 900, 1_000, trend=-2.0, status=LagStatus.OK, behind_s=40.0, throughput=GroupThroughput(12.0, 10.0)
+    ),
+    part(1, 1_000, 1_000, trend=0.0, status=LagStatus.OK, throughput=NO_THROUGHPUT),
     members=(READER, OTHER),
 )
 ARCHIVER = replace(
@@ -64,11 +66,11 @@ ARCHIVER = replace(
             trend=12.0,
             status=LagStatus.STOPPED,
             behind_s=7_200.0,
-            pace=GroupThroughput(0.0, 12.0),
+            throughput=GroupThroughput(0.0, 12.0),
         ),
         members=(),
     ),
-    past=tuple((step, 200 * step) for step in range(26)),
+    lag_history=tuple((step, 200 * step) for step in range(26)),
 )
 
 

@@ -103,7 +103,7 @@ def _group(spec: GroupSpec) -> GroupDetail:
             status=status,
             behind_s=behind_s,
             trend=per_s * (1 - share),
-            pace=GroupThroughput(per_s * share, per_s),
+            throughput=GroupThroughput(per_s * share, per_s),
         )
         for index in range(count)
     )

@@ -91,7 +91,7 @@ async def test_screens_on_a_mock_cluster_report_which_kafka_apis_are_unsupported
         "groups": "does not support listing consumer groups",
         "group": "does not support listing consumer groups",
         "why": "does not support ListGroups",
-        "moves": "does not support ListPartitionReassignments",
+        "reassignments": "does not support ListPartitionReassignments",
         "broker-settings": "does not support DescribeConfigs",
         "review": r"orders +\? +unknown",
         "acls": "does not support DescribeAcls",
@@ -101,4 +101,4 @@ async def test_screens_on_a_mock_cluster_report_which_kafka_apis_are_unsupported
     screens = await visit_every_screen(shell.address, 1, expected)
     assert "OK so far (unknown: min.insync.replicas, controller" in screens["overview"]
     assert [name for name, text in screens.items() if "log dirs" in text] == ["problems"]
-    assert {name for name, text in screens.items() if "▲" in text} <= {"may-stop", "group-history"}
+    assert {name for name, text in screens.items() if "▲" in text} <= {"safe-to-stop", "group-history"}

@@ -139,7 +139,7 @@ def test_partition_being_reassigned_is_under_replicated_if_an_original_replica_i
     snapshot = kraft([clicks])
     (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
     assert (
-        problem.effect.under_replicated
+        problem.impact.under_replicated
         == status_document(snapshot, limit=0)["counts"]["under_replicated"]
         == 1
     )

@@ -87,8 +87,8 @@ def test_delete_shortcut_resolves_to_the_command_for_the_selected_resource_type(
 
 
 def test_grant_command_runs_the_same_operation_as_the_add_acl_command() -> None:
-    assert BY_WORD["grant"].name == "make-rule"
-    assert resolve_command(BY_NAME["add-rule"], None).operation == BY_WORD["grant"].operation
+    assert BY_WORD["grant"].name == "create-acl"
+    assert resolve_command(BY_NAME["add"], None).operation == BY_WORD["grant"].operation
 
 
 def test_resource_type_names_are_unique() -> None:

@@ -86,7 +86,7 @@ class Command:
     _: KW_ONLY
     shown: str = ""
     aliases: tuple[str, ...] = ()
-    """The names of the command on the command line. The first is shown and completed, and `[keys]` accepts it too."""
+    """The words that run the command on the command line, starting with its name."""
     keywords: str = ""
     """The synonyms that find the command in the palette and on the command line, separated by a comma and a space."""
     where: CommandLocation | None = None
@@ -158,4 +158,4 @@ class Command:
     @property
     def display_name(self) -> str:
         """Return the name used in messages: `:word`, or the quoted title if the command has no word."""
-        return f":{self.aliases[0]}" if self.aliases else f'"{self.title}"'
+        return f":{self.name}" if self.aliases else f'"{self.title}"'

@@ -60,8 +60,6 @@ class Screen(NamedTuple):
     """The function that returns the topics whose rate history is retained while the location is in the back stack."""
     starts_fresh: bool = False
     """Whether reopening the screen sends the `begin` command to its view, which discards earlier input."""
-    word: str = ""
-    """The command word, if it differs from the name."""
     keywords: str = ""
     resumes: bool = False
     """Whether the screen's key returns to its last subject, because that is still running, instead of to its picker."""
@@ -97,7 +95,7 @@ class Screen(NamedTuple):
             self.title or self.name,
             self.help,
             HelpGroup.SCREENS,
-            aliases=(self.word or self.name, *self.words),
+            aliases=(self.name, *self.words),
             keywords=self.keywords,
             argument=self.argument,
             destination=self.leads,

@@ -56,5 +56,5 @@ def palette_entry(dispatch: CommandDispatcher, command: Command, *, is_offered: 
         )
     if command.argument.is_required and not command.keys:
         title = f"{command.title} {command.argument.value}  ({shortcuts})"
-        return SystemCommand(title, command.help, dispatch.make_prompt_callback(f"{command.aliases[0]} "))
+        return SystemCommand(title, command.help, dispatch.make_prompt_callback(f"{command.name} "))
     return SystemCommand(title, command.help, dispatch.make_run_callback(command.name))

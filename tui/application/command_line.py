@@ -41,7 +41,7 @@ def parse(text: str, snapshot: ClusterSnapshot | None = None) -> ParsedCommand:
     if command is None or (argument and command.argument is NO_ARGUMENT):
         command, argument = _resolve(word, argument)
     if error := _argument_error(command, argument):
-        raise CommandError(f":{command.aliases[0]} {error}.")
+        raise CommandError(f":{command.name} {error}.")
     return ParsedCommand(command, argument)
 
 

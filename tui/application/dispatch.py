@@ -121,7 +121,7 @@ class CommandDispatcher:
             "last-screen": self._show_last_screen,
             "quit": self._quit,
             "filter": host.open_filter,
-            "command": lambda: self._open_command_bar(""),
+            "cmd": lambda: self._open_command_bar(""),
             "help": host.show_help,
             "clusters": host.switch_cluster,
             "repaint": host.repaint,
@@ -136,7 +136,7 @@ class CommandDispatcher:
             "scale": self._toggle_shared_scale,
             "history": self._show_history,
             "copy": self._copy_selection,
-            "put-off": self._snooze_problem,
+            "snooze": self._snooze_problem,
             "export": self._export,
             **replay_handlers(lambda: host.state),
             "earlier": self._open_recording,
@@ -193,7 +193,7 @@ class CommandDispatcher:
             if (waiting := self._handlers[name]()) is not None:
                 await waiting
         elif command.argument.is_required:
-            self._open_command_bar(f"{command.aliases[0]} ")
+            self._open_command_bar(f"{command.name} ")
         elif (
             tail := self._host.state.tail
         ) and name in tail.commands() - self._host.pages.view.offered_commands():
@@ -324,7 +324,7 @@ class CommandDispatcher:
                 self._host.pages.view.run_table_command("sort", argument)
             case "export":
                 self._export(argument.lower())
-            case "put-off":
+            case "snooze":
                 self._snooze_problem(argument)
             case _ if command.is_local and command.argument.is_required:
                 self._host.show_feedback(self._host.pages.view.run_with_argument(command.name, argument))
@@ -541,12 +541,12 @@ class CommandDispatcher:
         Everything is redrawn because the header and tabs use the same problem list. Raises CommandError if
         snoozing is unavailable.
         """
-        if (reason := unavailable_reason(self._host, BY_NAME["put-off"])) is not None:
+        if (reason := unavailable_reason(self._host, BY_NAME["snooze"])) is not None:
             raise CommandError(reason)
         if duration:
-            self._host.show_feedback(self._host.pages.view.run_with_argument("put-off", duration))
+            self._host.show_feedback(self._host.pages.view.run_with_argument("snooze", duration))
         else:
-            self._host.pages.view.run_command("put-off")
+            self._host.pages.view.run_command("snooze")
         self._host.show_all()
 
     def _export(self, file_format: str = "") -> None:

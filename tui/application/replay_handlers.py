@@ -31,8 +31,8 @@ def replay_handlers(state: Callable[[], ConsoleState]) -> dict[str, Callable[[],
         "next-problem": lambda: player().next_problem(),
         "step": lambda: player().step(),
         "step-back": lambda: player().step_back(),
-        "ten-back": lambda: player().seek_by(-SKIP_S),
-        "ten-on": lambda: player().seek_by(SKIP_S),
+        "skip-back": lambda: player().seek_by(-SKIP_S),
+        "skip-forward": lambda: player().seek_by(SKIP_S),
     }
 
 

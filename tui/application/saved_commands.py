@@ -19,7 +19,7 @@ def navigation_text(entered: ParsedCommand, topics: TopicMap) -> str | None:
     screen = SCREENS.get(entered.command.name)
     if screen is None:
         return None
-    word = entered.command.aliases[0]
+    word = entered.command.name
     if screen.takes_no_subject and named_partition(entered.argument, topics):
         return f"{word} {entered.argument}"
     if not entered.argument or screen.takes_no_subject:

@@ -20,7 +20,7 @@ def problem_tones(problems: ProblemsSnapshot) -> Mapping[str, Tone]:
     """Return the tone of the worst problem of each group that has one."""
     tones: dict[str, Tone] = {}
     for problem in problems.problems:
-        group = problem.about.group
+        group = problem.subject.group
         if group is not None and problem.affects_health and tones.get(group) is not Tone.BAD:
             tones[group] = Tone.BAD if problem.severity is Severity.RED else Tone.WARN
     return tones

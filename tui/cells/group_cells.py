@@ -11,7 +11,7 @@ from ktui.widgets.text.cells import TextRun, Tone
 
 def group_state(group: GroupListing, detail: GroupDetail | None) -> str | None:
     """Return the group's state from the coordinator's description if available, or else from the group listing."""
-    return group.state if detail is None or detail.seen is None else detail.seen.state
+    return group.state if detail is None or detail.description is None else detail.description.state
 
 
 def state_cell(state: str | None) -> TextRun:
@@ -33,8 +33,10 @@ def group_type_label(group: GroupListing) -> str:
 
 def members_cell(detail: GroupDetail | None) -> TextRun:
     """Format a group's member count as a cell, with `…` while it loads and `?` if it is unknown."""
-    if detail is None or (detail.seen is None and detail.reason is None):
+    if detail is None or (detail.description is None and detail.reason is None):
         return TextRun(READING, Tone.MUTED)
-    if detail.seen is None:
+    if detail.description is None:
         return TextRun(UNKNOWN, Tone.MUTED)
-    return TextRun(number(len(detail.seen.members)), Tone.NORMAL if detail.seen.members else Tone.MUTED)
+    return TextRun(
+        number(len(detail.description.members)), Tone.NORMAL if detail.description.members else Tone.MUTED
+    )

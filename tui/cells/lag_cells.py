@@ -64,15 +64,15 @@ _EMPTY_STATUS: Final = TextRun(NO_MEMBERS, Tone.MUTED, value="no members")
 
 def lag_cell(detail: GroupDetail | None) -> TextRun:
     """Format a group's total lag as a cell, with `-` if nothing was committed and `?` if the lag is unknown."""
-    if detail is None or (detail.parts is None and detail.reason is None):
+    if detail is None or (detail.partitions is None and detail.reason is None):
         return TextRun(READING, Tone.MUTED)
-    if detail.parts is None or detail.is_partial:
+    if detail.partitions is None or detail.is_partial:
         return TextRun(UNKNOWN, Tone.MUTED)
-    if not any(part.committed is not None for part in detail.parts):
+    if not any(part.committed is not None for part in detail.partitions):
         return TextRun(NONE, Tone.MUTED)
     if detail.uncommitted and detail.lag is not None:
         return TextRun(f"≥{number(detail.lag)}" if detail.lag else UNKNOWN, value=detail.lag)
-    if detail.lag is None and (known := sum(part.lag or 0 for part in detail.parts)):
+    if detail.lag is None and (known := sum(part.lag or 0 for part in detail.partitions)):
         return TextRun(f"≥{number(known)}", value=known)
     return _format_lag(detail.lag)
 
@@ -120,7 +120,9 @@ def is_keeping_up(detail: GroupDetail) -> bool:
 def _owns_uncommitted(detail: GroupDetail) -> bool:
     """Return whether a member is assigned a non-empty partition without an offset, on which it may be stuck."""
     keys = set(detail.uncommitted)
-    return bool(keys) and any(part.member and (part.topic, part.index) in keys for part in detail.parts or ())
+    return bool(keys) and any(
+        part.member and (part.topic, part.index) in keys for part in detail.partitions or ()
+    )
 
 
 def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
@@ -130,13 +132,13 @@ def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
     """
     if isinstance(seen, GroupDetail) and seen.is_partial:
         return TextRun(UNKNOWN, Tone.MUTED)
-    if seen is None or (isinstance(seen, GroupDetail) and seen.parts == ()):
+    if seen is None or (isinstance(seen, GroupDetail) and seen.partitions == ()):
         return TextRun("", Tone.MUTED)
     seen = as_consumed(seen) if isinstance(seen, GroupDetail) else seen
     seconds = seen.behind_s
     is_lower_bound = seen.is_behind_at_least or (isinstance(seen, GroupDetail) and bool(seen.uncommitted))
     if seconds is None:
-        parts = (seen.parts or ()) if isinstance(seen, GroupDetail) else (seen,)
+        parts = (seen.partitions or ()) if isinstance(seen, GroupDetail) else (seen,)
         seconds = max((part.behind_s or 0.0 for part in parts), default=0.0)
         is_lower_bound = True
         has_lag_data = seen.lag is not None or any(part.committed is not None for part in parts)
@@ -243,7 +245,7 @@ def _has_left(detail: GroupDetail) -> bool:
 
 def _is_catching_up(seen: GroupDetail | GroupPartition) -> bool:
     """Return whether the lag is shrinking and offsets still advance. The trend outlasts consumers that have died."""
-    parts = (seen.parts or ()) if isinstance(seen, GroupDetail) else (seen,)
+    parts = (seen.partitions or ()) if isinstance(seen, GroupDetail) else (seen,)
     stalls = (part.stall for part in parts if part.lag)
     return (seen.trend or 0) < 0 and any(
         stall is None or stall.for_s < 2 * max(_DEFAULT_COMMIT_INTERVAL_S, stall.paused_s or 0.0)

@@ -38,7 +38,7 @@ def loss_lines(
     damage: PartitionImpact, width: int, problems: Iterable[Problem] = ()
 ) -> Iterator[tuple[ImpactLevel, Line]]:
     """Yield the line of each impact level that has partitions. A failure's consequence may take a second line."""
-    age_s = next(filter(None, (problem.effect.config_age_s for problem in problems)), None)
+    age_s = next(filter(None, (problem.impact.config_age_s for problem in problems)), None)
     for level, (_, tone, _) in LOSSES.items():
         if _total(damage, level):
             yield level, (line := loss_line(damage, level, width, config_age_s=age_s))

@@ -21,11 +21,11 @@ OFFLINE_SYMBOL: Final = TextRun("✕", OFFLINE_CELL.tone)
 
 def offline_in(detail: GroupDetail | None, topics: TopicMap | None) -> Offline:
     """Return those of a group's partitions that are offline."""
-    if detail is None or not detail.parts or topics is None or not topics.health.offline:
+    if detail is None or not detail.partitions or topics is None or not topics.health.offline:
         return NONE_OFFLINE
-    consumed = filter(None, map(topics.get, {part.topic for part in detail.parts}))
+    consumed = filter(None, map(topics.get, {part.topic for part in detail.partitions}))
     offline = frozenset((topic.name, index) for topic in consumed for index in offline_partitions(topic))
-    return offline and offline.intersection((part.topic, part.index) for part in detail.parts)
+    return offline and offline.intersection((part.topic, part.index) for part in detail.partitions)
 
 
 def offline_count_cell(offline: Offline) -> TextRun:

@@ -34,8 +34,8 @@ def cluster_panel(
     `size` is the width and height available for text. `day` is the 24-hour bar, if it is not shown elsewhere.
     """
     width, rows = size
-    about = ", ".join(filter(None, (safe(summary.environment or ""), summary.guard)))
-    head = (TextRun(safe(summary.name), Tone.TITLE), TextRun(f"   {about}" if about else "", Tone.ACCENT))
+    subject = ", ".join(filter(None, (safe(summary.environment or ""), summary.guard)))
+    head = (TextRun(safe(summary.name), Tone.TITLE), TextRun(f"   {subject}" if subject else "", Tone.ACCENT))
     notes = (
         TextRun(
             LOGIN_PROMPT if summary.health is ClusterHealth.NEEDS_LOGIN else "press enter to open", Tone.MUTED
@@ -77,7 +77,7 @@ def _problem_line(problem: Problem) -> Line:
     heading = TextRun(
         f"{SEVERITY_SIGN[problem.severity]} {problem_title(problem)}", SEVERITY_TONE[problem.severity]
     )
-    return heading, TextRun(f"   {short_effect(problem.effect)}")
+    return heading, TextRun(f"   {short_effect(problem.impact)}")
 
 
 def _recent_event_lines(

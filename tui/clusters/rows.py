@@ -134,7 +134,7 @@ def figures(summary: ClusterSummary) -> Mapping[str, TextRun]:
 def _quorum_cell(snapshot: ClusterSnapshot) -> TextRun:
     """Return the cell that shows how many KRaft voters are caught up, or "lost" if there is no controller."""
     if snapshot.has_no_controller:
-        has_majority = 2 * sum(1 for probe in snapshot.controllers if probe.answers) > len(
+        has_majority = 2 * sum(1 for probe in snapshot.controllers if probe.responds) > len(
             snapshot.controllers
         )
         return TextRun("voting" if has_majority else "lost", Tone.BAD)
@@ -170,13 +170,13 @@ def _groups_cell(summary: ClusterSummary) -> TextRun:
     topics = summary.state.snapshot.topics
     if blocked := {name for name, detail in groups.details.items() if offline_in(detail, topics)}:
         return _affected_count_cell(
-            len(blocked | {each.about.group for each in problems}), Severity.RED, count
+            len(blocked | {each.subject.group for each in problems}), Severity.RED, count
         )
     if problems:
         severity = (
             Severity.RED if any(problem.severity is Severity.RED for problem in problems) else Severity.AMBER
         )
-        return _affected_count_cell(len({problem.about.group for problem in problems}), severity, count)
+        return _affected_count_cell(len({problem.subject.group for problem in problems}), severity, count)
     if not groups.is_listed:
         return _UNKNOWN_CELL
     if "groups" in summary.problems.not_known:

@@ -179,5 +179,5 @@ def worst_first(summary: ClusterSummary) -> tuple[int, int, str]:
 
     Ties are ordered by name, so that rows do not move around.
     """
-    effect = None if summary.worst is None else summary.worst.effect
-    return summary.health, 0 if effect is None else -(effect.offline + effect.refuse_writes), summary.name
+    impact = None if summary.worst is None else summary.worst.impact
+    return summary.health, 0 if impact is None else -(impact.offline + impact.refuse_writes), summary.name

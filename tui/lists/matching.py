@@ -96,7 +96,7 @@ class Matcher:
         if ref is None or ref.kind is not Kind.GROUP or term.qualifier not in (Kind.TOPIC, STATE):
             return False
         detail = self.relations.state.groups.details.get(ref.name)
-        return detail is None or detail.parts is None or detail.is_partial
+        return detail is None or detail.partitions is None or detail.is_partial
 
     def _finds(self, term: Term, subject: Subject) -> bool:
         if term.qualifier == PLAIN:

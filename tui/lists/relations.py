@@ -63,7 +63,7 @@ def has_all_group_offsets(groups: GroupsSnapshot) -> bool:
         return False
     details = groups.details
     return all(
-        (detail := details.get(name)) is not None and detail.parts is not None and not detail.is_partial
+        (detail := details.get(name)) is not None and detail.partitions is not None and not detail.is_partial
         for name, group in groups.by_name.items()
         if group.protocol not in _ELECTION_PROTOCOLS
     )
@@ -118,7 +118,7 @@ class Relations:
 
     @cached_property
     def _with_problems(self) -> set[tuple[Kind, str]]:
-        about = [problem.about for problem in self.state.problems.problems if problem.affects_health]
+        about = [problem.subject for problem in self.state.problems.problems if problem.affects_health]
         return {
             (kind, str(name))
             for each in about
@@ -140,7 +140,7 @@ class Relations:
             case Kind.TOPIC | Kind.PARTITION, Kind.GROUP:
                 names = self.readers.get(ref.name, ())
             case Kind.GROUP, Kind.TOPIC if detail := groups.details.get(ref.name):
-                by_topic = groupby(detail.parts or (), attrgetter("topic"))
+                by_topic = groupby(detail.partitions or (), attrgetter("topic"))
                 return (Ref(Kind.TOPIC, name, [part.index for part in parts]) for name, parts in by_topic)
             case Kind.GROUP, Kind.BROKER if group := groups.by_name.get(ref.name):
                 hosts = (host for read in self.linked(ref, Kind.TOPIC) for host in self.linked(read, kind))
@@ -154,6 +154,6 @@ class Relations:
         """Return the groups that read each topic."""
         found: dict[str, list[str]] = {}
         for name, detail in self.state.groups.details.items():
-            for topic in {part.topic for part in detail.parts or ()}:
+            for topic in {part.topic for part in detail.partitions or ()}:
                 found.setdefault(topic, []).append(name)
         return found

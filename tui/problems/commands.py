@@ -24,38 +24,38 @@ def next_command(problem: Problem) -> str | None:
 def voter_steps(problem: Problem) -> Sequence[str]:
     """Return the commands for a next step that changes the voters, or nothing for any other."""
     if problem.next is SuggestedAction.REPLACE_VOTER:
-        return replace_voter_steps(problem.about.controller, problem.about.directory_id)
-    return (add_voter_step(problem.about.controller),) if problem.next is SuggestedAction.ADD_VOTER else ()
+        return replace_voter_steps(problem.subject.controller, problem.subject.directory_id)
+    return (add_voter_step(problem.subject.controller),) if problem.next is SuggestedAction.ADD_VOTER else ()
 
 
 def cli_arguments(problem: Problem) -> Sequence[str]:
     """Return the ktui arguments that carry out the problem's next step, or an empty sequence if no command applies."""
-    about = problem.about
+    subject = problem.subject
     match problem.next:
-        case SuggestedAction.WHY if about.group is not None:
-            return ("group", "why", Positional(about.group))
+        case SuggestedAction.WHY if subject.group is not None:
+            return ("group", "why", Positional(subject.group))
         case SuggestedAction.DIAGNOSE_BROKER:
-            return ("broker", "why", str(about.broker))
-        case SuggestedAction.RESTART if about.connector is not None:
-            if about.connect is None:
-                return ("connector", "restart", Positional(about.connector))
-            name = about.connector.removesuffix(f" at {about.connect}")
-            return ("connector", "restart", Positional(name), "--kafka-connect", about.connect)
+            return ("broker", "why", str(subject.broker))
+        case SuggestedAction.RESTART if subject.connector is not None:
+            if subject.connect is None:
+                return ("connector", "restart", Positional(subject.connector))
+            name = subject.connector.removesuffix(f" at {subject.connect}")
+            return ("connector", "restart", Positional(name), "--kafka-connect", subject.connect)
         case SuggestedAction.ELECT:
             return ("partition", "elect", "--all-topic-partitions")
-        case SuggestedAction.REASSIGN if about.topic is not None:
+        case SuggestedAction.REASSIGN if subject.topic is not None:
             factor = str(problem.replication_factor)
-            return ("partition", "reassign", "--topic", about.topic, "--replication-factor", factor)
+            return ("partition", "reassign", "--topic", subject.topic, "--replication-factor", factor)
         case SuggestedAction.FREE_SPACE:
-            needs_relief = 100 * (problem.effect.used or 0) > DISK_RELIEF_PERCENT
+            needs_relief = 100 * (problem.impact.used or 0) > DISK_RELIEF_PERCENT
             return ("partition", "balance", *(("--below", str(DISK_RELIEF_PERCENT)) if needs_relief else ()))
         case SuggestedAction.CLEAR_THROTTLE:
             return ("partition", "reassignments", "--clear-throttle")
-        case SuggestedAction.ABORT if about.topic is not None:
-            where = ("--partition", str(about.place), "--start-offset", str(about.start_offset))
-            return ("transaction", "abort", Positional(about.topic), *where)
+        case SuggestedAction.ABORT if subject.topic is not None:
+            where = ("--partition", str(subject.place), "--start-offset", str(subject.start_offset))
+            return ("transaction", "abort", Positional(subject.topic), *where)
         case SuggestedAction.INVESTIGATE if problem.kind in TRANSACTION_KINDS:
-            return ("transaction", "list", *(() if about.topic is None else ("--topic", about.topic)))
+            return ("transaction", "list", *(() if subject.topic is None else ("--topic", subject.topic)))
         case SuggestedAction.CHECK_UPGRADE:
             return ("upgrade", "check")
         case SuggestedAction.CHECK_MIRROR:

@@ -42,8 +42,8 @@ def problem_title(problem: Problem) -> str:
 
 def subject_names(problems: Iterable[Problem]) -> tuple[str, ...]:
     """Return the names of the topics, groups and connectors that the problems are about."""
-    subjects = (problem.about for problem in problems)
-    return tuple(filter(None, (about.topic or about.group or about.connector for about in subjects)))
+    subjects = (problem.subject for problem in problems)
+    return tuple(filter(None, (subject.topic or subject.group or subject.connector for subject in subjects)))
 
 
 def _topic_title(singular: str, plural: str) -> Callable[[Problem], str]:
@@ -53,8 +53,8 @@ def _topic_title(singular: str, plural: str) -> Callable[[Problem], str]:
 
     def title(problem: Problem) -> str:
         """Return the title with the topic's name, or with a count of the remaining topics."""
-        topic = problem.about.topic
-        count = problem.effect.count
+        topic = problem.subject.topic
+        count = problem.impact.count
         if topic is None:
             if count == 1:
                 return f"1 more topic {singular}"
@@ -68,40 +68,40 @@ def _transaction_title(adjective: str) -> Callable[[Problem], str]:
     """Create a title function for a transaction on one partition, or on the partitions without a row of their own."""
 
     def title(problem: Problem) -> str:
-        about = problem.about
-        if about.topic is None:
-            return counted(problem.effect.count or 1, f"more {adjective} transaction")
-        return f"{safe(about.topic)}-{about.place} has a {adjective} transaction"
+        subject = problem.subject
+        if subject.topic is None:
+            return counted(problem.impact.count or 1, f"more {adjective} transaction")
+        return f"{safe(subject.topic)}-{subject.place} has a {adjective} transaction"
 
     return title
 
 
 def _group_title(text: str) -> Callable[[Problem], str]:
     """Create a title function that returns `group NAME` followed by the text."""
-    return lambda problem: f"group {safe(problem.about.group or '')} {text}"
+    return lambda problem: f"group {safe(problem.subject.group or '')} {text}"
 
 
 def _stuck_group_phrase(problem: Problem) -> str:
-    return "is stuck, with no consumers" if problem.effect.members == 0 else "is stuck"
+    return "is stuck, with no consumers" if problem.impact.members == 0 else "is stuck"
 
 
 def _lagging_group_phrase(problem: Problem) -> str:
     """Return the phrase for a lagging group: it has no consumers, has stopped or is falling behind."""
-    if problem.about.place is not None:
-        return "has an overdue commit" if problem.about.place == "no-commits" else "has unread topics"
-    if problem.effect.members == 0:
+    if problem.subject.place is not None:
+        return "has an overdue commit" if problem.subject.place == "no-commits" else "has unread topics"
+    if problem.impact.members == 0:
         return "has no consumers"
     return "has stopped" if problem.severity is Severity.NOTE else "is falling behind"
 
 
 def _connector_title(text: str) -> Callable[[Problem], str]:
     """Create a title function that returns `connector NAME` followed by the text."""
-    return lambda problem: f"connector {safe(problem.about.connector or '')} {text}"
+    return lambda problem: f"connector {safe(problem.subject.connector or '')} {text}"
 
 
 def _broker_title(text: str) -> Callable[[Problem], str]:
     """Create a title function that returns `broker ID` followed by the text."""
-    return lambda problem: f"broker {problem.about.broker} {text}"
+    return lambda problem: f"broker {problem.subject.broker} {text}"
 
 
 def _unreachable_title(problem: Problem) -> str:
@@ -109,7 +109,7 @@ def _unreachable_title(problem: Problem) -> str:
         return "ktui cannot authenticate"
     if problem.may_be_running:
         return "no bootstrap server is responding"
-    advertised = problem.about.advertised
+    advertised = problem.subject.advertised
     return "no broker is responding" if advertised is None else f"cannot reach advertised {safe(advertised)}"
 
 
@@ -129,7 +129,7 @@ _AUTHENTICATION_STEPS: Final[Mapping[FailureKind | None, str]] = {
 _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.CLUSTER_UNREACHABLE: _unreachable_title,
     ProblemKind.CLUSTER_MISMATCH: lambda problem: (
-        f"wrong cluster at {safe(problem.about.place or 'an address')}"
+        f"wrong cluster at {safe(problem.subject.place or 'an address')}"
     ),
     ProblemKind.NO_CONTROLLER: lambda problem: "no active controller",
     ProblemKind.ZOOKEEPER_UNREACHABLE: lambda problem: (
@@ -138,14 +138,14 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
         else "ZooKeeper is not responding"
     ),
     ProblemKind.ZOOKEEPER_SERVER_MISSING: lambda problem: (
-        f"ZooKeeper {safe(problem.about.place or 'server')} is unavailable"
+        f"ZooKeeper {safe(problem.subject.place or 'server')} is unavailable"
     ),
     ProblemKind.DUPLICATE_ADDRESS: lambda problem: (
-        f"brokers share {safe(problem.about.place or 'an address')}"
+        f"brokers share {safe(problem.subject.place or 'an address')}"
     ),
     ProblemKind.WRONG_ADDRESS: lambda problem: safe(problem.reason or "an address leads to the wrong broker"),
     ProblemKind.BROKER_ISOLATED: lambda problem: (
-        f"broker {problem.about.broker} is not replicating with {name_brokers(problem.about.peers)}"
+        f"broker {problem.subject.broker} is not replicating with {name_brokers(problem.subject.peers)}"
     ),
     ProblemKind.BROKER_MISSING: _broker_title("is down"),
     ProblemKind.BROKER_FENCED: _broker_title("is fenced"),
@@ -153,30 +153,30 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.BROKER_DISK_REPLACED: _broker_title("has an empty disk"),
     ProblemKind.BROKER_FLAPPING: _broker_title("keeps dropping out"),
     ProblemKind.BROKER_CATCHING_UP: lambda problem: (
-        f"broker {problem.about.broker} is {'catching up' if problem.next is SuggestedAction.WAIT else 'out of sync'}"
+        f"broker {problem.subject.broker} is {'catching up' if problem.next is SuggestedAction.WAIT else 'out of sync'}"
     ),
     ProblemKind.BROKER_NOT_RESPONDING: lambda problem: _broker_title(
         "refuses connections" if problem.failure is FailureKind.REFUSED else "is not responding"
     )(problem),
     ProblemKind.SLOW_BROKER: _broker_title("is slow"),
     ProblemKind.MIRROR_TASK_FAILED: lambda problem: (
-        f"mirroring from {safe(problem.about.place or '')} has a failed task"
+        f"mirroring from {safe(problem.subject.place or '')} has a failed task"
     ),
     ProblemKind.MIRROR_STOPPED: lambda problem: (
-        f"mirroring from {safe(problem.about.place or '')} has stopped"
+        f"mirroring from {safe(problem.subject.place or '')} has stopped"
     ),
     ProblemKind.PARTITIONS_OFFLINE: _topic_title("is offline", "more topics are offline"),
     ProblemKind.UNDER_MIN_ISR: lambda problem: _topic_title(
-        f"is {under_min_isr(problem.effect)}", f"more topics are {under_min_isr(problem.effect)}"
+        f"is {under_min_isr(problem.impact)}", f"more topics are {under_min_isr(problem.impact)}"
     )(problem),
     ProblemKind.UNDER_REPLICATED: _topic_title("is under-replicated", "more topics are under-replicated"),
     ProblemKind.UNCLEAN_ELECTION: lambda problem: _unclean_election_title(problem),
     ProblemKind.INTERNAL_TOPIC_MISSING: lambda problem: (
-        f"{safe(problem.about.place or '')} cannot be created"
+        f"{safe(problem.subject.place or '')} cannot be created"
     ),
-    ProblemKind.LOG_DIRECTORY_FAILED: lambda problem: f"log dir failed on broker {problem.about.broker}",
+    ProblemKind.LOG_DIRECTORY_FAILED: lambda problem: f"log dir failed on broker {problem.subject.broker}",
     ProblemKind.DISK_FULL: lambda problem: _broker_title(
-        "disk nearly full" if problem.effect.left_s is None else "disk filling up"
+        "disk nearly full" if problem.impact.left_s is None else "disk filling up"
     )(problem),
     ProblemKind.GROUP_LOSING_RECORDS: _group_title("is losing records"),
     ProblemKind.GROUP_STUCK: lambda problem: _group_title(_stuck_group_phrase(problem))(problem),
@@ -192,17 +192,17 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ),
     ProblemKind.MOVE_STUCK: _topic_title("has a stuck reassignment", "more topics have stuck reassignments"),
     ProblemKind.THROTTLE_LEFT: lambda problem: (
-        f"leftover throttle on {counted(problem.effect.count or 1, 'broker')}"
+        f"leftover throttle on {counted(problem.impact.count or 1, 'broker')}"
     ),
     ProblemKind.CERTIFICATE_ENDS: lambda problem: _certificate_title(problem),
     ProblemKind.ONE_COPY: lambda problem: _topic_title(
-        "has only one replica" if problem.about.topic and not problem.min_isr else "cannot lose a broker",
+        "has only one replica" if problem.subject.topic and not problem.min_isr else "cannot lose a broker",
         "more topics cannot lose a broker",
     )(problem),
     ProblemKind.VERSIONS_DIFFER: lambda problem: "broker versions differ",
     ProblemKind.UPGRADE_NOT_FINALIZED: lambda problem: "upgrade is not finalized",
     ProblemKind.DELETION_WAITS: _topic_title("is pending deletion", "more topics are pending deletion"),
-    ProblemKind.LEADERS_AWAY: lambda problem: f"{counted(problem.effect.count or 1, 'non-preferred leader')}",
+    ProblemKind.LEADERS_AWAY: lambda problem: f"{counted(problem.impact.count or 1, 'non-preferred leader')}",
 }
 _TITLES_BY_ACTION: Final[Mapping[SuggestedAction, Callable[[Problem], str]]] = {
     SuggestedAction.RESTART_BROKER: _broker_title("runs unregistered"),
@@ -217,56 +217,56 @@ _TITLES_BY_ACTION: Final[Mapping[SuggestedAction, Callable[[Problem], str]]] = {
 
 def _unclean_election_title(problem: Problem) -> str:
     """Return the title for an unclean leader election, prefixed with `possibly` if it is only suspected."""
-    topic = problem.about.topic
+    topic = problem.subject.topic
     title = "other unclean elections" if topic is None else f"unclean election on {safe(topic)}"
     return title if problem.severity is Severity.RED else f"possibly {title}"
 
 
 def _certificate_title(problem: Problem) -> str:
     """Return the title for an expiring certificate, naming the first server that presents it and counting the rest."""
-    more = (problem.effect.count or 1) - 1
-    owner = safe(next(iter(problem.about.shown_at), "a broker").removeprefix("of "))
+    more = (problem.impact.count or 1) - 1
+    owner = safe(next(iter(problem.subject.shown_at), "a broker").removeprefix("of "))
     return f"certificate expiry: {owner}{and_more(more)}"
 
 
-def describe_effect(effect: ProblemImpact) -> str:
+def describe_effect(impact: ProblemImpact) -> str:
     """Describe a problem's impact, worst first, or return an empty string if there is nothing to report.
 
     For example: `1 partition offline, 20 at min ISR`.
     """
-    return ", ".join(_effect_phrases(effect))
+    return ", ".join(_effect_phrases(impact))
 
 
-def _effect_phrases(effect: ProblemImpact) -> Iterator[str]:
+def _effect_phrases(impact: ProblemImpact) -> Iterator[str]:
     """Yield one phrase for each known aspect of a problem's impact, worst first."""
-    yield from _partition_phrases(effect)
-    if effect.stalled:
-        yield f"writes stalled on {counted(effect.stalled, 'partition')}"
-    if effect.may_stall:
-        yield f"writes may stall on {counted(effect.may_stall, 'partition')}"
-    if effect.may_have_lost:
-        yield f"possible data loss in {counted(effect.may_have_lost, 'partition')}"
-    if effect.held_back is not None:
-        yield f"{counted(effect.held_back, 'offset')} held back"
-    if effect.groups_waiting:
-        yield f"{counted(effect.groups_waiting, 'group')} waiting"
-    if effect.lost:
-        yield f"{counted(effect.lost, 'record')} lost"
-    if effect.records is not None:
-        growth = "" if not effect.growth or effect.growth <= 0 else f", +{rate(effect.growth)}/s"
-        yield f"lag {number(effect.records)}{growth}"
-    if effect.behind_s:
-        yield f"time lag {age(effect.behind_s)}"
-    if effect.tasks is not None:
-        yield f"{number(effect.tasks_running)} of {counted(effect.tasks, 'task')} running"
-    if effect.may_fail is not None:
-        more = effect.may_fail
+    yield from _partition_phrases(impact)
+    if impact.stalled:
+        yield f"writes stalled on {counted(impact.stalled, 'partition')}"
+    if impact.may_stall:
+        yield f"writes may stall on {counted(impact.may_stall, 'partition')}"
+    if impact.may_have_lost:
+        yield f"possible data loss in {counted(impact.may_have_lost, 'partition')}"
+    if impact.held_back is not None:
+        yield f"{counted(impact.held_back, 'offset')} held back"
+    if impact.groups_waiting:
+        yield f"{counted(impact.groups_waiting, 'group')} waiting"
+    if impact.lost:
+        yield f"{counted(impact.lost, 'record')} lost"
+    if impact.records is not None:
+        growth = "" if not impact.growth or impact.growth <= 0 else f", +{rate(impact.growth)}/s"
+        yield f"lag {number(impact.records)}{growth}"
+    if impact.behind_s:
+        yield f"time lag {age(impact.behind_s)}"
+    if impact.tasks is not None:
+        yield f"{number(impact.tasks_running)} of {counted(impact.tasks, 'task')} running"
+    if impact.may_fail is not None:
+        more = impact.may_fail
         yield "metadata changes are blocked" if more < 0 else _describe_quorum_tolerance(more)
-    if effect.used is not None:
-        yield f"{100 * effect.used:.0f}% used"
-    if effect.left_s is not None:
-        until, over = ("expires", "expired") if effect.used is None else ("full", "full")
-        yield f"{until} in {age(effect.left_s)}" if effect.left_s > 0 else over
+    if impact.used is not None:
+        yield f"{100 * impact.used:.0f}% used"
+    if impact.left_s is not None:
+        until, over = ("expires", "expired") if impact.used is None else ("full", "full")
+        yield f"{until} in {age(impact.left_s)}" if impact.left_s > 0 else over
 
 
 def _describe_quorum_tolerance(more: int) -> str:
@@ -276,16 +276,16 @@ def _describe_quorum_tolerance(more: int) -> str:
     )
 
 
-def _partition_phrases(effect: ProblemImpact) -> Iterator[str]:
+def _partition_phrases(impact: ProblemImpact) -> Iterator[str]:
     """Yield the partition count for each unhealthy state. Only the first phrase includes the noun "partition"."""
-    for position, (count, state) in enumerate(impact_counts(effect)):
+    for position, (count, state) in enumerate(impact_counts(impact)):
         subject = number(count) if position else counted(count, "partition")
         phrase = f"{subject} {state}"
         if state == PROBABLY_UNDER:
-            phrase = f"{subject} {probably_rejects_writes(count, effect.config_age_s or 0)}"
+            phrase = f"{subject} {probably_rejects_writes(count, impact.config_age_s or 0)}"
         elif state == MAY_REJECT:
             phrase = f"{subject} with one replica left {state}"
-        elif state == "at min ISR" and (last := effect.one_from_offline - effect.may_refuse_writes):
+        elif state == "at min ISR" and (last := impact.one_from_offline - impact.may_refuse_writes):
             phrase += (
                 " with one replica left" if last == count else f" ({number(last)} with one replica left)"
             )
@@ -298,7 +298,7 @@ _FIXED_STEPS: Final = {
     SuggestedAction.FREE_SPACE: NextStep("balance disks", "balance"),
     SuggestedAction.RENEW: NextStep("renew certificate"),
     SuggestedAction.WAIT: NextStep("wait"),
-    SuggestedAction.WHY: NextStep("diagnose", "why-here"),
+    SuggestedAction.WHY: NextStep("diagnose", "diagnose"),
     SuggestedAction.DIAGNOSE_BROKER: NextStep("diagnose", "open"),
     SuggestedAction.RESTART: NextStep("restart", "restart-connector"),
     SuggestedAction.ELECT: NextStep("elect leaders", "elect"),
@@ -317,26 +317,26 @@ _FIXED_STEPS: Final = {
 
 def next_step(problem: Problem) -> NextStep:
     """Return the single recommended action for a problem."""
-    about = problem.about
+    subject = problem.subject
     match problem.next:
         case SuggestedAction.CHECK_BROKER:
-            return NextStep(f"check broker {about.broker}")
+            return NextStep(f"check broker {subject.broker}")
         case SuggestedAction.START | SuggestedAction.RESTART_BROKER:
             return NextStep(_describe_start(problem))
         case SuggestedAction.CHECK_NETWORK:
             zookeeper = "check -z, or use --via" if problem.may_be_running else "check ZooKeeper and -z"
-            return NextStep(zookeeper if about.broker is None else "check its network")
+            return NextStep(zookeeper if subject.broker is None else "check its network")
         case SuggestedAction.REPLACE_VOTER:
-            return NextStep(f"replace voter {about.controller}")
+            return NextStep(f"replace voter {subject.controller}")
         case SuggestedAction.ADD_VOTER:
-            return NextStep(f"add voter {about.controller}")
+            return NextStep(f"add voter {subject.controller}")
         case SuggestedAction.REASSIGN:
-            return NextStep("add replicas" if about.topic else "reassign", "move")
+            return NextStep("add replicas" if subject.topic else "reassign", "reassign")
         case SuggestedAction.UNREGISTER:
             verb = "check" if problem.may_be_running else "start"
-            return NextStep(f"{verb} it, or unregister {about.broker}", "unregister")
+            return NextStep(f"{verb} it, or unregister {subject.broker}", "unregister")
         case SuggestedAction.INVESTIGATE if (
-            problem.kind is ProblemKind.NO_CONTROLLER and problem.effect.count and problem.may_follow_from
+            problem.kind is ProblemKind.NO_CONTROLLER and problem.impact.count and problem.may_follow_from
         ):
             return NextStep("check the controllers", "open")  # ktui reaches none of them.
         case SuggestedAction.AUTHENTICATE:
@@ -375,10 +375,10 @@ def _component_to_start(problem: Problem) -> str:
     """Return the name of the broker, Connect worker, controllers or ZooKeeper that must be started to fix the
     problem.
     """
-    about = problem.about
-    if about.broker is not None:
-        return f"broker {about.broker}"
-    if about.connector is not None:
+    subject = problem.subject
+    if subject.broker is not None:
+        return f"broker {subject.broker}"
+    if subject.connector is not None:
         return "its worker"
     if problem.kind is ProblemKind.ZOOKEEPER_SERVER_MISSING:
         return "that server"
@@ -391,8 +391,8 @@ def _component_to_start(problem: Problem) -> str:
 
 def _controller_label(problem: Problem) -> str:
     """Return `controller` followed by the ID of the problem's controller, or by its address if the ID is unknown."""
-    about = problem.about
-    return f"controller {safe(about.place or '?') if about.controller is None else about.controller}"
+    subject = problem.subject
+    return f"controller {safe(subject.place or '?') if subject.controller is None else subject.controller}"
 
 
 def _controllers_for_majority(problem: Problem) -> str:
@@ -400,8 +400,8 @@ def _controllers_for_majority(problem: Problem) -> str:
 
     The result is `controller 101 or 102` if one is enough, and `controllers 101 and 102` if all are needed.
     """
-    missing = list(map(str, problem.about.controllers))
-    needed = -(problem.effect.may_fail or 0)
+    missing = list(map(str, problem.subject.controllers))
+    needed = -(problem.impact.may_fail or 0)
     if not missing:
         return "the controllers"
     if not 0 < needed < len(missing):

@@ -20,12 +20,12 @@ def problem_document(problem: Problem) -> Json:
     return {
         "key": problem.key,
         "kind": str(problem.kind),
-        "about": dict(_non_default_fields(problem.about)),
+        "about": dict(_non_default_fields(problem.subject)),
         "severity": str(problem.severity),
         "since": None if since is None else iso_utc(round(since * 1000)),
         "effect": {
             name: value
-            for name, value in _non_default_fields(problem.effect)
+            for name, value in _non_default_fields(problem.impact)
             if isinstance(value, int | float)
         },
         "next": shell_step(problem),

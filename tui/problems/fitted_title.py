@@ -22,23 +22,23 @@ def fit_problem_title(problem: Problem, width: int, among: tuple[str, ...] = ())
     The name stays distinct from the names in `among`.
     """
     title = problem_title(problem)
-    about = problem.about
+    subject = problem.subject
     excess = text_width(title) - width
-    if excess > 0 and about.peers:
-        return f"broker {about.broker} is not replicating"
-    name = about.topic or about.group or about.connector
+    if excess > 0 and subject.peers:
+        return f"broker {subject.broker} is not replicating"
+    name = subject.topic or subject.group or subject.connector
     if excess <= 0 or name is None:
         return title
     shorter = short_name(name, among, max(MIN_NAME_WIDTH, text_width(safe(name)) - excess), cut_start)
     changed = replace(
-        about,
-        topic=about.topic and shorter,
-        group=about.group and shorter,
-        connector=about.connector and shorter,
+        subject,
+        topic=subject.topic and shorter,
+        group=subject.group and shorter,
+        connector=subject.connector and shorter,
     )
     # The label is already safe. In ASCII mode, sanitising it again would escape its ellipsis.
-    title = problem_title(replace(problem, about=changed)).replace(safe(shorter), shorter)
-    if about.connector is None or text_width(title) <= width:
+    title = problem_title(replace(problem, subject=changed)).replace(safe(shorter), shorter)
+    if subject.connector is None or text_width(title) <= width:
         return title
     # The adjacent column says what failed.
     return f"connector {short_name(name, among, max(MIN_NAME_WIDTH, width - len('connector ')), cut_start)}"

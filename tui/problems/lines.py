@@ -51,13 +51,13 @@ _ZOOKEEPER_UNCHECKED: Final = (
 )
 
 
-def short_effect(effect: ProblemImpact, width: int | None = None) -> str:
+def short_effect(impact: ProblemImpact, width: int | None = None) -> str:
     """Summarize an effect for one cell, omitting the least severe partition counts that do not fit in `width`."""
-    if not effect.partitions:
-        return describe_effect(effect)
-    topic = None if effect.topic is None else safe(effect.topic)
+    if not impact.partitions:
+        return describe_effect(impact)
+    topic = None if impact.topic is None else safe(impact.topic)
     parts: list[str] = []
-    for count, state in impact_counts(effect):
+    for count, state in impact_counts(impact):
         quantity = counted(count, "partition") if state == "offline" else number(count)
         if topic is None or parts:
             parts.append(f"{quantity} {state}")
@@ -117,7 +117,7 @@ def next_step_line(
     if (
         problem.kind in (ProblemKind.UNCLEAN_ELECTION, ProblemKind.BROKER_DISK_REPLACED)
         and not problem.is_snoozed
-        and (dismiss := key("put-off"))
+        and (dismiss := key("snooze"))
     ):
         return (
             *base,
@@ -128,12 +128,12 @@ def next_step_line(
     steps = recovery_steps(among)
     listed = [each for step in steps for each in step]
     # A broker that still talks to a hung controller cannot rejoin an ISR, so that node comes first.
-    is_stuck = problem.kind is ProblemKind.BROKER_CATCHING_UP and problem.effect.refuse_writes
+    is_stuck = problem.kind is ProblemKind.BROKER_CATCHING_UP and problem.impact.refuse_writes
     if problem in listed or (steps and (is_stuck or problem.kind is ProblemKind.NO_CONTROLLER)):
         base = (base[0], TextRun(describe_recovery(steps, width - cell_width(base[:1]))))
     if (
         problem.next is not SuggestedAction.START
-        or problem.about.controller is not None
+        or problem.subject.controller is not None
         or problem.kind is ProblemKind.ZOOKEEPER_SERVER_MISSING
         or problem.start_first is not None
     ):
@@ -198,7 +198,7 @@ def impact_lines(
             )
     elif problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and problem.next is SuggestedAction.CHECK_NETWORK:
         yield (TextRun(_ONLY_KTUI if problem.may_be_running else _ZOOKEEPER_UNCHECKED),)
-    elif impact := describe_effect(problem.effect):
+    elif impact := describe_effect(problem.impact):
         yield (TextRun(impact),)
     if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and problem.reason:
         yield (TextRun("Error    ", Tone.TITLE), TextRun(safe(zookeeper_error(problem.reason)), Tone.MUTED))
@@ -214,8 +214,8 @@ def impact_lines(
 
 def _unclean_explanation(problem: Problem) -> str:
     """Explain the possible data loss from a confirmed or suspected unclean leader election."""
-    partitions = problem.about.partitions
-    count = problem.effect.may_have_lost
+    partitions = problem.subject.partitions
+    count = problem.impact.may_have_lost
     named = f"{', '.join(map(str, partitions))}{', …' if count > len(partitions) else ''}"
     where = f" of {plural(count, 'partition')} {named}" if partitions else ""
     if problem.severity is Severity.RED:
@@ -236,7 +236,7 @@ def problem_summary_lines(problems: Sequence[Problem], width: int, key: HintLook
     """
     steps = [next_step_runs(problem, key) for problem in problems]
     step_width = max(map(cell_width, steps), default=0)
-    effects = [short_effect(problem.effect) for problem in problems]
+    effects = [short_effect(problem.impact) for problem in problems]
     wanted = max((text_width(problem_title(problem)) + 2 for problem in problems), default=0)
     spare = width - step_width - 4 - max(map(text_width, effects), default=0)
     title_width = max(_MIN_TITLE_WIDTH, width // 3, min(wanted, spare))
@@ -251,8 +251,8 @@ def problem_summary_lines(problems: Sequence[Problem], width: int, key: HintLook
                 ),
                 SEVERITY_TONE[problem.severity],
             ),
-            TextRun(f"  {fit(fit_text(effect, effect_width), effect_width)}  "),
+            TextRun(f"  {fit(fit_text(impact, effect_width), effect_width)}  "),
             *step,
         )
-        for problem, effect, step in zip(problems, effects, steps, strict=True)
+        for problem, impact, step in zip(problems, effects, steps, strict=True)
     ]

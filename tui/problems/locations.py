@@ -17,8 +17,8 @@ _BY_KIND: Final[Mapping[ProblemKind, ScreenName]] = {
     ProblemKind.DUPLICATE_ADDRESS: ScreenName.BROKERS,
     ProblemKind.WRONG_ADDRESS: ScreenName.BROKERS,
     ProblemKind.CONTROLLER_MISSING: ScreenName.QUORUM,
-    ProblemKind.MOVE_STUCK: ScreenName.MOVES,
-    ProblemKind.THROTTLE_LEFT: ScreenName.MOVES,
+    ProblemKind.MOVE_STUCK: ScreenName.REASSIGNMENTS,
+    ProblemKind.THROTTLE_LEFT: ScreenName.REASSIGNMENTS,
     ProblemKind.CERTIFICATE_ENDS: ScreenName.BROKERS,
     ProblemKind.INTERNAL_TOPIC_MISSING: ScreenName.BROKERS,
     ProblemKind.VERSIONS_DIFFER: ScreenName.BROKERS,
@@ -28,23 +28,25 @@ _BY_KIND: Final[Mapping[ProblemKind, ScreenName]] = {
 
 def problem_location(problem: Problem) -> Location:
     """Return the location of the screen that shows the problem's subject."""
-    about = problem.about
+    subject = problem.subject
     if problem.kind in _BY_KIND:
         return Location(_BY_KIND[problem.kind])
     if problem.kind in (ProblemKind.MIRROR_STOPPED, ProblemKind.MIRROR_TASK_FAILED):
         return Location("mirror")
     if problem.kind is ProblemKind.SLOW_BROKER:
-        return Location(ScreenName.LATENCY, about.broker)
+        return Location(ScreenName.LATENCY, subject.broker)
     if problem.kind in TRANSACTION_KINDS:
         return Location(
-            ScreenName.TRANSACTIONS, None if about.topic is None else f"{about.topic}-{about.place}"
+            ScreenName.TRANSACTIONS, None if subject.topic is None else f"{subject.topic}-{subject.place}"
         )
-    if about.group is not None:
-        return Location(ScreenName.GROUP, about.group)
-    if about.connector is not None:
-        return Location(ScreenName.CONNECTOR, about.connector)
-    if about.topic is not None:
-        return Location(ScreenName.TOPIC, about.topic)
+    if subject.group is not None:
+        return Location(ScreenName.GROUP, subject.group)
+    if subject.connector is not None:
+        return Location(ScreenName.CONNECTOR, subject.connector)
+    if subject.topic is not None:
+        return Location(ScreenName.TOPIC, subject.topic)
     return (
-        Location(ScreenName.PARTITIONS) if about.broker is None else Location(ScreenName.BROKER, about.broker)
+        Location(ScreenName.PARTITIONS)
+        if subject.broker is None
+        else Location(ScreenName.BROKER, subject.broker)
     )

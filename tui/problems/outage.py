@@ -76,7 +76,7 @@ def summarize_outage(
     """
     summary = _summarize(snapshot, times)
     steps = recovery_steps(problems)
-    if summary is None or not steps or (len(steps) == 1 and steps[0][0].about.broker is None):
+    if summary is None or not steps or (len(steps) == 1 and steps[0][0].subject.broker is None):
         return summary
     text = describe_recovery(steps)
     warned = () if snapshot.is_unanswered else (f"{text}. {_DO_NOT_STOP_BROKERS}", f"{text}. Stop no broker.")
@@ -158,7 +158,7 @@ def _discovery_outage(step: str) -> OutageSummary:
 def _no_controller_headline(snapshot: ClusterSnapshot, problem: Problem) -> str:
     """Explain why there is no active controller, based on how many controllers are responding."""
     queried = snapshot.controllers
-    responding = sum(1 for controller in queried if controller.answers)
+    responding = sum(1 for controller in queried if controller.responds)
     needed = quorum_majority(len(queried))
     if not queried:
         return "No active controller."
@@ -201,8 +201,8 @@ def _recovery_advice(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, 
             "check that the controllers are running. Do not stop any broker.",
         )
     start = next_step(problem).words
-    is_choice = 0 < -(problem.effect.may_fail or 0) < len(problem.about.controllers)
-    if is_choice and len(problem.about.controllers) == 2:
+    is_choice = 0 < -(problem.impact.may_fail or 0) < len(problem.subject.controllers)
+    if is_choice and len(problem.subject.controllers) == 2:
         start += " (either is enough)"
     newest = (
         _controller_with_newest_log(unresponsive_controllers(snapshot.controllers)) if is_choice else None
@@ -252,7 +252,7 @@ def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary
             ),
             (next_step(problem).words,),
         )
-    brokers = "the brokers" if problem.effect.count != 1 else "the broker"
+    brokers = "the brokers" if problem.impact.count != 1 else "the broker"
     return OutageSummary(
         "No broker is responding.",
         (_describe_control_plane(snapshot),),
@@ -267,7 +267,7 @@ def _bootstrap_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSumm
     return OutageSummary(
         "No bootstrap server is responding.",
         (f"unknown: ZooKeeper {zookeeper}",),
-        ("; ".join(filter(None, ("ktui's own requests", describe_effect(problem.effect)))),),
+        ("; ".join(filter(None, ("ktui's own requests", describe_effect(problem.impact)))),),
         (next_step(problem).words,),
     )
 
@@ -281,12 +281,12 @@ def _describe_control_plane(snapshot: ClusterSnapshot) -> str:
     if (quorum := snapshot.quorum) is not None:
         voters = len(quorum.voters)
         return f"the controllers: {voters - len(lagging_voters(snapshot))} of {voters} up, led by {quorum.leader_id}"
-    responding = sum(1 for controller in snapshot.controllers if controller.answers)
+    responding = sum(1 for controller in snapshot.controllers if controller.responds)
     total = len(snapshot.controllers)
     if not responding:
         return "nothing that ktui can reach"
     is_leaderless = any(
-        probe.answers and not probe.reason and probe.leader_id is None for probe in snapshot.controllers
+        probe.responds and not probe.reason and probe.leader_id is None for probe in snapshot.controllers
     )
     leader = "no quorum leader" if is_leaderless else "the quorum leader is unknown"
     return f"{responding} of {total} controllers responding, but {leader}"

@@ -10,21 +10,21 @@ PROBABLY_UNDER: Final = "probably under min ISR"
 MAY_REJECT: Final = "may reject writes"
 
 
-def under_min_isr(effect: ProblemImpact) -> str:
+def under_min_isr(impact: ProblemImpact) -> str:
     """Return the state of the partitions that reject writes, which is uncertain if it rests on saved configs."""
-    return "under min ISR" if effect.config_age_s is None else PROBABLY_UNDER
+    return "under min ISR" if impact.config_age_s is None else PROBABLY_UNDER
 
 
-def impact_counts(effect: ProblemImpact) -> list[tuple[int, str]]:
+def impact_counts(impact: ProblemImpact) -> list[tuple[int, str]]:
     """Return the counts that are not zero and their states, worst first. Under-replicated is the total."""
-    at_min_isr = effect.one_from_refusing + effect.one_from_offline - effect.may_refuse_writes
-    under_replicated = effect.under_replicated
-    if not under_replicated and effect.lack_a_copy:  # Older recordings have only the counts by worst state.
-        under_replicated = effect.refuse_writes + at_min_isr + effect.lack_a_copy
+    at_min_isr = impact.one_from_refusing + impact.one_from_offline - impact.may_refuse_writes
+    under_replicated = impact.under_replicated
+    if not under_replicated and impact.lack_a_copy:  # Older recordings have only the counts by worst state.
+        under_replicated = impact.refuse_writes + at_min_isr + impact.lack_a_copy
     counts = (
-        (effect.offline, "offline"),
-        (effect.refuse_writes, under_min_isr(effect)),
-        (effect.may_refuse_writes, MAY_REJECT),
+        (impact.offline, "offline"),
+        (impact.refuse_writes, under_min_isr(impact)),
+        (impact.may_refuse_writes, MAY_REJECT),
         (at_min_isr, "at min ISR"),
         (under_replicated, "under-replicated"),
     )

@@ -19,7 +19,7 @@ def describe_step(step: RecoveryStep) -> str:
     if (
         first.kind is ProblemKind.NO_CONTROLLER
         and first.next is SuggestedAction.INVESTIGATE
-        and first.effect.count
+        and first.impact.count
         and first.may_follow_from
     ):
         return next_step(first).words
@@ -27,9 +27,9 @@ def describe_step(step: RecoveryStep) -> str:
         return "wait for the election" if first.next is SuggestedAction.WAIT else "check the controller logs"
     if first.kind is ProblemKind.NO_CONTROLLER and first.explained_by:
         return "check the controllers"  # no node responds, and they may only be behind a firewall
-    if first.about.broker is None:
+    if first.subject.broker is None:
         return next_step(first).words
-    names = [str(problem.about.broker) for problem in step[:_MAX_NAMED_BROKERS]]
+    names = [str(problem.subject.broker) for problem in step[:_MAX_NAMED_BROKERS]]
     names += [f"{len(step) - len(names):,} more"] if len(step) > len(names) else []
     text = f"{start_verb(first)} {plural(len(step), 'broker')} {join_with_conjunction(names, 'and')}"
     has_no_safe_order = len(step) > 1 and any(problem.start_first == () for problem in step)

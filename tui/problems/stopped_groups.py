@@ -22,17 +22,17 @@ def stopped_groups_notice(view: ProblemsSnapshot, width: int | None = None) -> s
         each
         for each in view.problems
         if (each.kind, each.severity) == (ProblemKind.GROUP_BEHIND, Severity.NOTE)
-        and each.effect.behind_s
+        and each.impact.behind_s
         and not each.is_snoozed
     ]
     if not notes:
         return None
-    latest = min(notes, key=lambda each: (each.effect.behind_s, each.key))
-    name = safe(latest.about.group or "")
-    time_lag = age(latest.effect.behind_s or 0.0)
+    latest = min(notes, key=lambda each: (each.impact.behind_s, each.key))
+    name = safe(latest.subject.group or "")
+    time_lag = age(latest.impact.behind_s or 0.0)
     # A group with an overdue commit may be running, and working through a backlog one partition at a time.
     overdue = "has an overdue commit" if len(notes) == 1 else "have overdue commits"
-    state = "may have stopped" if latest.about.place is None else overdue
+    state = "may have stopped" if latest.subject.place is None else overdue
     rest = f"(time lag {time_lag}){and_more(len(notes) - 1)} {state}"
     if width is not None:
         # It imports Rich, which `status` starts without.

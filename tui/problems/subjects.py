@@ -22,13 +22,13 @@ _BLOCKING: Final = frozenset({State.OFFLINE, State.UNDER_MIN_ISR, State.STALLED}
 
 
 def problem_subject(problem: Problem, relations: Relations) -> Subject:
-    about = problem.about
+    subject = problem.subject
     named = (
-        (Kind.GROUP, about.group), (Kind.CONNECTOR, about.connector),
-        (Kind.TOPIC, about.topic), (Kind.BROKER, about.broker),
+        (Kind.GROUP, subject.group), (Kind.CONNECTOR, subject.connector),
+        (Kind.TOPIC, subject.topic), (Kind.BROKER, subject.broker),
     )  # fmt: skip
     refs = [Ref(kind, str(name)) for kind, name in named if name is not None]
-    has_related = refs or problem.kind in _CLUSTER_WIDE or problem.effect.partitions
+    has_related = refs or problem.kind in _CLUSTER_WIDE or problem.impact.partitions
     state = problem.kind.value.partition("-")[2]
     states = (problem.kind.value, state, *(("down",) if problem.kind is ProblemKind.BROKER_MISSING else ()))
     return Subject(
@@ -42,13 +42,13 @@ def problem_subject(problem: Problem, relations: Relations) -> Subject:
 
 def _affected(problem: Problem, relations: Relations) -> Iterator[Subject]:
     """Yield the affected topics, once for each state of their partitions, and then the groups that they block."""
-    groups = dict.fromkeys(problem.about.waiting_groups)
+    groups = dict.fromkeys(problem.subject.waiting_groups)
     if problem.kind in _CLUSTER_WIDE:
         groups |= dict.fromkeys(relations.state.groups.by_name)
         for broker in relations.state.snapshot.brokers:
             yield Subject(Ref(Kind.BROKER, str(broker.id)), states=())
-    elif problem.about.broker is not None:
-        coordinated = relations.linked(Ref(Kind.BROKER, str(problem.about.broker)), Kind.GROUP)
+    elif problem.subject.broker is not None:
+        coordinated = relations.linked(Ref(Kind.BROKER, str(problem.subject.broker)), Kind.GROUP)
         groups |= {ref.name: None for ref in coordinated}
     for topic in _candidate_topics(problem, relations):
         for subject in _effects_on(topic, problem, relations):
@@ -58,42 +58,42 @@ def _affected(problem: Problem, relations: Relations) -> Iterator[Subject]:
     yield from (Subject(Ref(Kind.GROUP, name), states=()) for name in groups)
 
 
-def _blocked_groups(topic: Topic, effect: Subject, relations: Relations) -> Iterable[str]:
+def _blocked_groups(topic: Topic, impact: Subject, relations: Relations) -> Iterable[str]:
     """Return the groups that read the topic, or that commit to the affected partitions."""
     if topic.name != OFFSETS_TOPIC:
         return relations.readers.get(topic.name, ())
-    blocked = set(effect.chain[0].indexes)
+    blocked = set(impact.chain[0].indexes)
     names = relations.state.groups.by_name
     return (name for name in names if coordinator_partition(name, topic.partition_count) in blocked)
 
 
 def _candidate_topics(problem: Problem, relations: Relations) -> Iterator[Topic]:
-    about = problem.about
+    subject = problem.subject
     topics = relations.topics
-    if about.topic is not None:
-        return filter(None, [topics.get(about.topic)])
-    if about.group is not None:
-        names = {ref.name: None for ref in relations.linked(Ref(Kind.GROUP, about.group), Kind.TOPIC)}
+    if subject.topic is not None:
+        return filter(None, [topics.get(subject.topic)])
+    if subject.group is not None:
+        names = {ref.name: None for ref in relations.linked(Ref(Kind.GROUP, subject.group), Kind.TOPIC)}
         return filter(None, map(topics.get, names))
-    if about.connector is not None:
-        connector = relations.state.connectors.by_name.get(about.connector)
+    if subject.connector is not None:
+        connector = relations.state.connectors.by_name.get(subject.connector)
         return (topic for topic in topics if connector is not None and connector.uses_topic(topic.name))
-    return iter(topics) if about.broker is None else topics_on_broker(topics, about.broker)
+    return iter(topics) if subject.broker is None else topics_on_broker(topics, subject.broker)
 
 
 def _effects_on(topic: Topic, problem: Problem, relations: Relations) -> Iterator[Subject]:
     """Yield the topic's partitions that the problem makes unhealthy, or else the topic if it is at risk as a whole."""
     # An isolated broker does most harm as a leader, where other brokers' replicas are the ones out of sync.
-    broker = None if problem.about.peers else problem.about.broker
+    broker = None if problem.subject.peers else problem.subject.broker
     found: dict[State, list[int]] = defaultdict(list)
-    if problem.effect.partitions and topic.health.unhealthy:
+    if problem.impact.partitions and topic.health.unhealthy:
         for index, deficit in partition_deficits(topic):
             if broker is None or broker in deficit.out:
                 found[State(deficit.which.value)].append(index)
-    if problem.effect.stalled and (stalled := stalled_partitions(topic, relations.stalls)):
+    if problem.impact.stalled and (stalled := stalled_partitions(topic, relations.stalls)):
         found[State.STALLED] = stalled
     for state in filter(found.get, State):
         also = () if state in (State.OFFLINE, State.STALLED) else (State.UNDER_REPLICATED,)
         yield Subject(Ref(Kind.TOPIC, topic.name, found[state]), states=state_words(state, *also))
-    if problem.kind in _CLUSTER_WIDE or problem.effect.may_stall or not (found or problem.effect.partitions):
+    if problem.kind in _CLUSTER_WIDE or problem.impact.may_stall or not (found or problem.impact.partitions):
         yield Subject(Ref(Kind.TOPIC, topic.name), states=())

@@ -68,7 +68,7 @@ def health_verdict(
         brief = partial(_brief_headline, worst, others, snapshot.topics, times, now)
         is_partial = _is_partly_offline(worst, snapshot.topics)
         text = headline(worst, times, now, title_width, is_partial=is_partial) + others
-        if ELLIPSIS in text and (worst.about.topic or worst.effect.topic):
+        if ELLIPSIS in text and (worst.subject.topic or worst.impact.topic):
             text = brief(title_width + len(others))
         return HealthIndicator(text, tone, sign, brief)
     if not snapshot.is_loaded:
@@ -83,15 +83,17 @@ def health_verdict(
 
 
 def _is_blocking_broker(problem: Problem) -> bool:
-    is_blocking = bool(problem.effect.offline or problem.effect.refuse_writes)
+    is_blocking = bool(problem.impact.offline or problem.impact.refuse_writes)
     return (
-        is_blocking and problem.about.broker is not None and problem.next is not SuggestedAction.ADD_LISTENER
+        is_blocking
+        and problem.subject.broker is not None
+        and problem.next is not SuggestedAction.ADD_LISTENER
     )
 
 
 def _cause_and_impact(problem: Problem, others: str, topics: TopicMap, width: int) -> str:
     """Return as much as fits of a headline such as `broker 2 is down: audit is offline`. The impact stays longest."""
-    effect = problem.effect
+    effect = problem.impact
     cause = fit_problem_title(problem, 0)
     short = cause.replace(" is ", " ")
     blocked = effect.offline + effect.refuse_writes
@@ -106,7 +108,7 @@ def _cause_and_impact(problem: Problem, others: str, topics: TopicMap, width: in
     forms.append(f"{short}: {number(blocked)} {state}")
     candidates = [*(form + others for form in forms), forms[-1]]
     if not others:  # With other problems, the count may not be this broker's alone.
-        candidates.append(f"broker {problem.about.broker}: {number(blocked)} {state}")
+        candidates.append(f"broker {problem.subject.broker}: {number(blocked)} {state}")
     if not effect.offline:
         candidates.append(f"{number(blocked)} {under_min_isr(effect)}")
     candidates += (
@@ -121,28 +123,28 @@ def _brief_headline(
     problem: Problem, others: str, topics: TopicMap, times: TimeFormatter, now: float, width: int
 ) -> str:
     """Return a headline with the fact first, such as `offline: …ledger.v1`, and as much else as fits `width`."""
-    about = problem.about
-    effect = problem.effect
+    subject = problem.subject
+    effect = problem.impact
     anonymous = replace(
         problem,
-        about=replace(
-            about,
-            topic=about.topic and _NAME,
-            group=about.group and _NAME,
-            connector=about.connector and _NAME,
+        subject=replace(
+            subject,
+            topic=subject.topic and _NAME,
+            group=subject.group and _NAME,
+            connector=subject.connector and _NAME,
         ),
-        effect=replace(effect, topic=effect.topic and _NAME),
+        impact=replace(effect, topic=effect.topic and _NAME),
     )
     is_partial = _is_partly_offline(problem, topics)
     fact, has_name = _NAME_AND_VERB.subn("", headline(anonymous, times, now, is_partial=is_partial))
     if text_width(fact) > width:
         fact = re.sub(r" partitions? (is|are)| since .*", "", fact)
-    name = safe(about.group or about.connector or about.topic or effect.topic or "")
+    name = safe(subject.group or subject.connector or subject.topic or effect.topic or "")
     room = width - text_width(f"{fact}: {others}")
     if has_name and room >= min(MIN_NAME_WIDTH, text_width(name)):
         label = (
             short_name(name, (), room, cut_start)
-            if about.group or about.connector
+            if subject.group or subject.connector
             else short_topic(name, topics, room)
         )
         return f"{fact}: {label}{others}"
@@ -154,21 +156,21 @@ def _brief_headline(
 
 def _with_cluster_counts(problem: Problem, snapshot: ClusterSnapshot) -> Problem:
     """Return a broker's problem with the whole cluster's count of blocked partitions, for the header."""
-    effect = problem.effect
+    effect = problem.impact
     health = snapshot.topics.health
-    if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
+    if problem.subject.broker is None or not (effect.offline or effect.refuse_writes):
         return problem
     if effect.offline >= health.offline and effect.refuse_writes >= health.under_min_isr:
         return problem
     whole = replace(effect, offline=health.offline, refuse_writes=health.under_min_isr, topic=None)
-    return replace(problem, effect=whole)
+    return replace(problem, impact=whole)
 
 
 def _offline_topic(problem: Problem) -> str | None:
     """Return the topic that a problem's headline calls offline, if any."""
     if problem.kind is ProblemKind.PARTITIONS_OFFLINE:
-        return problem.about.topic
-    return problem.effect.topic if problem.about.broker is not None and problem.effect.offline else None
+        return problem.subject.topic
+    return problem.impact.topic if problem.subject.broker is not None and problem.impact.offline else None
 
 
 def _is_partly_offline(problem: Problem, topics: TopicMap) -> bool:
@@ -190,8 +192,8 @@ def headline(
 
     Examples are `audit is offline` and `broker 3 is down`. Names are shortened to fit in `most` cells.
     """
-    effect = problem.effect
-    if problem.about.advertised is not None or problem.next is SuggestedAction.ADD_LISTENER:
+    effect = problem.impact
+    if problem.subject.advertised is not None or problem.next is SuggestedAction.ADD_LISTENER:
         return problem_title(problem)
     if problem.kind is ProblemKind.CLUSTER_UNREACHABLE:
         since = "" if problem.since is None else f" since {times.short(problem.since, now)}"
@@ -202,7 +204,7 @@ def headline(
         )
     if is_partial and (topic := _offline_topic(problem)):
         return cut_start(safe(topic), most - len(_PARTLY_OFFLINE)) + _PARTLY_OFFLINE
-    if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
+    if problem.subject.broker is None or not (effect.offline or effect.refuse_writes):
         return fit_problem_title(problem, most)
     blocked, singular, plural = (
         (effect.offline, "is offline", "are offline")

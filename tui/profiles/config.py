@@ -19,6 +19,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text, typographic_quote_message
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.profiles.location import default_config_path
 from ktui.tui.profiles.profile import Profile, parse_profile
 from ktui.tui.profiles.secret_sources import is_open_to_others
@@ -37,10 +38,6 @@ _ALIASES: Final = {
     "esc": "escape", "return": "enter", "del": "delete", "ins": "insert", "pgup": "pageup", "pgdn": "pagedown",
 }  # fmt: skip
 SETTINGS: Final = ("theme", "ascii", "utc", "recordings", "inline_secrets", "keys", "profiles")
-COMMAND_ALIASES: Final = {
-    command.aliases[0]: name for name, command in BY_NAME.items() if command.aliases[0] != name
-}
-"""The `:` words that `[keys]` accepts besides the released names of their commands."""
 _ORIGINAL_KEYS: Final = frozenset({
     *"0123456789abcdefhilmnopqrstuvwxyzABCDEFKLMNPQRSTUWX", "colon", "comma", "ctrl+d", "ctrl+e", "ctrl+x", "ctrl+z",
     "equals_sign", "escape", "exclamation_mark", "f1", "full_stop", "greater_than_sign", "left", "left_square_bracket",
@@ -208,11 +205,11 @@ def _parse_keymap(table: ConfigTable) -> Mapping[str, str]:
     keys = table.get_table("keys")
     if keys is None:
         return {}
-    keys.reject_unknown({*BY_NAME, *COMMAND_ALIASES})
-    for alias, name in COMMAND_ALIASES.items():
-        if alias in keys.values and name in keys.values:
-            raise keys.error(name, f"is the same command as {alias}. Remove one of the two")
-    configured_names = {COMMAND_ALIASES.get(name, name): name for name in keys.values}
+    keys.reject_unknown({*BY_NAME, *OLDER_NAMES})
+    for older, name in OLDER_NAMES.items():
+        if older in keys.values and name in keys.values:
+            raise keys.error(older, f"is the same command as {name}. Remove one of the two")
+    configured_names = {OLDER_NAMES.get(name, name): name for name in keys.values}
     bindings = {
         name: _parse_keys(keys, configured_name) for name, configured_name in configured_names.items()
     }
@@ -222,7 +219,7 @@ def _parse_keymap(table: ConfigTable) -> Mapping[str, str]:
     for name, key in bindings.items():
         for other, taken in all_keys.items():
             if other != name and taken.intersection(key.split(",")):
-                other_name = configured_names.get(other, BY_NAME[other].aliases[0])
+                other_name = configured_names.get(other, other)
                 raise keys.error(
                     configured_names[name],
                     f"{key} is already bound to {other_name}. Bind {other_name} to a different key",

@@ -67,7 +67,7 @@ def _parse_broker_id(text: str) -> int:
 def _safe_to_stop_location(view: SelectionSource) -> Location:
     """Return the location of the safe-to-stop screen, for the selected broker if there is one."""
     broker = view.current_selection().resource_as(SelectedBroker)
-    return Location(ScreenName.MAY_STOP, None if broker is None else broker.id)
+    return Location(ScreenName.SAFE_TO_STOP, None if broker is None else broker.id)
 
 
 def _complete_broker_or_rack(snapshot: ClusterSnapshot, prefix: str) -> Iterator[str]:
@@ -147,9 +147,9 @@ RESOURCE_TYPE: Final = ResourceType(
         Screen("broker", "partitions.view.BrokerPartitionsView", "", "show the partitions on one broker",
                ("brokers", "topics"),
                argument=BROKER, under="brokers", keywords="describe broker, broker details"),
-        Screen("may-stop", "safe_to_stop.view.SafeToStopView", "B", "check whether a broker is safe to stop",
+        Screen("safe-to-stop", "safe_to_stop.view.SafeToStopView", "B", "check whether a broker is safe to stop",
                ("brokers", "topics", "topic-settings", "controller"), title="safe to stop", short="safe to stop",
-               word="safe-to-stop", argument=NODES, in_replay=False, under="brokers", leads=_safe_to_stop_location,
+               argument=NODES, in_replay=False, under="brokers", leads=_safe_to_stop_location,
                keywords="rolling restart, rolling upgrade, restart broker, stop broker, shutdown, shut down, reboot, "
                "maintenance, upgrade, patch, bounce, roll, ok to stop"),
         Screen("latency", "latency.view.LatencyView", "", "find out which broker is slow, and why", ("brokers",),
@@ -172,8 +172,8 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("out-of-sync", "o", "out of sync", "show only this broker's out-of-sync replicas", HelpGroup.SHOWING,
                 aliases=("out-of-sync",), is_local=True, where=_OPEN_BROKER,
                 keywords="lagging replicas, replica lag, follower lag"),
-        Command("tell-me", "m", "notify", "ring when the next broker is safe to stop", HelpGroup.SHOWING,
-                aliases=("notify",), is_local=True, in_replay=False, where=CommandLocation("may-stop"),
+        Command("notify", "m", "notify", "ring when the next broker is safe to stop", HelpGroup.SHOWING,
+                aliases=("notify",), is_local=True, in_replay=False, where=CommandLocation("safe-to-stop"),
                 keywords="bell, "
                 "beep"),
         Command("unregister", "", "unregister broker", "unregister a removed broker (KRaft)", HelpGroup.CHANGING,
@@ -183,7 +183,7 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("add-voter", "", "add voter", "make a controller a voter (KRaft)", HelpGroup.CHANGING,
                 aliases=("add-voter",), argument=_CONTROLLER, operation="add-voter", is_local=True,
                 where=CommandLocation("quorum", "Select an observer"), keywords="add controller, grow quorum"),
-        Command("remove-voter", "", "remove voter", "remove a voter from the quorum (KRaft)", HelpGroup.CHANGING,
+        Command("delete-voter", "", "remove voter", "remove a voter from the quorum (KRaft)", HelpGroup.CHANGING,
                 aliases=("delete-voter",), argument=_CONTROLLER, operation="remove-voter", is_local=True,
                 where=CommandLocation("quorum", "Select a voter"),
                 keywords="remove controller, replace controller, shrink quorum"),

@@ -59,7 +59,7 @@ RESOURCE_TYPE: Final = ResourceType(
                "unclean election, failover, isr changes, isr expansion, controller changes"),
     ),
     (
-        Command("finalize-upgrade", "", "raise features", "finalize an upgrade (KRaft)", HelpGroup.CHANGING,
+        Command("raise-features", "", "raise features", "finalize an upgrade (KRaft)", HelpGroup.CHANGING,
                 aliases=("raise-features",), operation="finalize-upgrade", is_local=True, needs_selection=True,
                 where=CommandLocation("upgrade", "Select the step that finalizes")),
     ),

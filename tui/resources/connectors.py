@@ -121,7 +121,7 @@ RESOURCE_TYPE: Final = ResourceType(
                is_recorded=_is_connect_configured, keywords="describe connector, stack trace, connector offsets"),
     ),
     (
-        Command("connected", "C", "connector", "go to the related connector or group", HelpGroup.MOVING,
+        Command("related", "C", "connector", "go to the related connector or group", HelpGroup.MOVING,
                 aliases=("related",), destination=related_location, where=CommandLocation("connectors", "Select a sink "
                 "connector")),
         replace(_connector_command("restart-connector", "restart a failed connector or its tasks"),

@@ -46,7 +46,7 @@ GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(re
 def _diagnosis_location(view: SelectionSource) -> Location | None:
     """Return the location of the lag diagnosis for the selected group, or else the view's own target."""
     group = view.current_selection().resource_as(SelectedGroup)
-    return view.location_for_command("why-here") if group is None else Location(ScreenName.WHY, group.name)
+    return view.location_for_command("diagnose") if group is None else Location(ScreenName.WHY, group.name)
 
 
 def _group_resource(name: str, state: ClusterState) -> SelectedGroup:
@@ -113,7 +113,7 @@ RESOURCE_TYPE: Final = ResourceType(
                "lag over time, lag spike"),
     ),
     (
-        Command("why-here", "W", "diagnose lag", "find out why a group lags or a broker is slow", HelpGroup.MOVING,
+        Command("diagnose", "W", "diagnose lag", "find out why a group lags or a broker is slow", HelpGroup.MOVING,
                 aliases=("diagnose",), destination=_diagnosis_location, is_remedy=True, is_local=True, in_replay=False,
                 in_demo=True, where=_SELECT,
                 keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause, "

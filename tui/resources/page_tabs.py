@@ -40,7 +40,7 @@ _GROUP_TABS: Final = (
     PageTab("partitions", ScreenName.GROUP),
     PageTab("members", ScreenName.GROUP, "members"),
     PageTab("configs", ScreenName.GROUP, "configs", command="describe"),
-    PageTab("lag causes", ScreenName.WHY, command="why-here", in_replay=False),
+    PageTab("lag causes", ScreenName.WHY, command="diagnose", in_replay=False),
     PageTab("history", ScreenName.GROUP_HISTORY, command="history", in_replay=False),
 )
 _TABS_BY_SCREEN: Final = {tab.screen: tabs for tabs in (_BROKER_TABS, _GROUP_TABS) for tab in tabs}

@@ -54,8 +54,8 @@ RESOURCE_TYPE: Final = ResourceType(
                ("topics",), argument=TOPICS_FILTER, tab=("Partitions",), problems=_PROBLEMS,
                keywords="isr, in-sync replicas, replicas, leaders, followers, replica assignment, elr, shards, "
                "partition leader, leader epoch, eligible leader replicas"),
-        Screen("moves", "reassignments.view.ReassignmentsView", "", "show the progress of reassignments", ("moves",),
-               title="reassignments", word="reassignments", in_replay=False, problems=(ProblemKind.MOVE_STUCK,),
+        Screen("reassignments", "reassignments.view.ReassignmentsView", "", "show the progress of reassignments",
+               ("moves",), in_replay=False, problems=(ProblemKind.MOVE_STUCK,),
                keywords="reassignment status, reassignment progress, running moves, throttle, replication throttle"),
     ),
     (
@@ -70,7 +70,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 operation="elect-unclean", opens="views.partitions.unclean.elect", is_local=True,
                 where=CommandLocation("partitions", "Select an offline partition"), needs_leaders=True,
                 keywords="unclean leader election, force leader, recover offline partition"),
-        Command("move", "M", "reassign", "move replicas or change replication factor", HelpGroup.CHANGING,
+        Command("reassign", "M", "reassign", "move replicas or change replication factor", HelpGroup.CHANGING,
                 aliases=("reassign", "move"), operation="reassign", opens="views.partitions.changes.move",
                 is_local=True, where=_SELECT,
                 keywords="reassign partitions, replication factor, rf, increase replication factor, add replicas, "
@@ -84,14 +84,14 @@ RESOURCE_TYPE: Final = ResourceType(
                 "new broker, empty broker, add broker, scale out, expand cluster, cruise control, resume balance"),
         Command("cancel-balance", "", "cancel balance", "stop a running or unfinished balance", HelpGroup.CHANGING,
                 aliases=("cancel-balance",), operation="cancel-balance", opens="views.balance.changes.cancel",
-                is_local=True, where=CommandLocation("moves"), keywords="stop balance, abort balance"),
-        Command("cancel-move", "X", "cancel", "cancel the selected reassignments", HelpGroup.CHANGING,
+                is_local=True, where=CommandLocation("reassignments"), keywords="stop balance, abort balance"),
+        Command("cancel-reassignment", "X", "cancel", "cancel the selected reassignments", HelpGroup.CHANGING,
                 aliases=("cancel-reassignment",), operation="cancel-reassignment", is_local=True, needs_selection=True,
-                where=CommandLocation("moves", "Select a reassignment"), keywords="abort reassignment, "
+                where=CommandLocation("reassignments", "Select a reassignment"), keywords="abort reassignment, "
                 "stop reassignment"),
         Command("clear-throttle", "T", "clear throttle", "remove a leftover replication throttle", HelpGroup.CHANGING,
-                aliases=("clear-throttle",), operation="clear-throttle", is_local=True, where=CommandLocation("moves"),
-                keywords="unthrottle"),
+                aliases=("clear-throttle",), operation="clear-throttle", is_local=True,
+                where=CommandLocation("reassignments"), keywords="unthrottle"),
     ),
     _read_access,
 )  # fmt: skip

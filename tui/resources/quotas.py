@@ -78,7 +78,7 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("add-quota", "", "add quota", "add a quota for a user, client or IP", HelpGroup.CHANGING,
-                aliases=("add-quota",), operation="set-quota", specializes="add-rule", makes_new=True, is_local=True,
+                aliases=("add-quota",), operation="set-quota", specializes="add", makes_new=True, is_local=True,
                 where=CommandLocation("quotas"),
                 keywords="set quota, throttle client, throttle producer, rate limit client, throttle consumer, "
                 "throttle user, rate limit producer, rate limit consumer, limit bandwidth, connection rate"),

@@ -90,7 +90,7 @@ def _complete_field(_: object, typed: str) -> tuple[str, ...]:
 
 def _selected_tail_location(view: SelectionSource) -> Location:
     """Return the location of the Records screen for the view's own target, or else for the selected topic."""
-    return view.location_for_command("tail-here") or Location(ScreenName.TAIL, view.current_topic())
+    return view.location_for_command("show-records") or Location(ScreenName.TAIL, view.current_topic())
 
 
 def _read_access() -> tuple[DataAccess, ...]:
@@ -123,7 +123,7 @@ RESOURCE_TYPE: Final = ResourceType(
                argument=Argument("TOPIC"), in_replay=False, under="tail", shows_one_topic=True),
     ),
     (
-        Command("tail-here", "t", "tail", "show the records of the selected topic", HelpGroup.MOVING,
+        Command("show-records", "t", "tail", "show the records of the selected topic", HelpGroup.MOVING,
                 aliases=("show-records",), destination=_selected_tail_location, needs_topic=True, in_replay=False,
                 where=CommandLocation("topics", "Select a topic")),
         Command("follow", "f", "follow", "start or stop following new records", HelpGroup.SHOWING,
@@ -138,7 +138,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 keywords="from beginning, go to offset, jump to offset, seek to timestamp, since, "
                 "consume from timestamp, consume from offset, consume from beginning, consume from date, last records, "
                 "latest records, time range"),
-        Command("budget", "", "rate limit", "limit the read rate (20, or none); < halves it, > doubles it",
+        Command("rate-limit", "", "rate limit", "limit the read rate (20, or none); < halves it, > doubles it",
                 HelpGroup.SHOWING, aliases=("rate-limit",), argument=Argument("MB/s"), is_local=True,
                 where=_OPEN),
         Command("key-format", "", "key format", "display and search keys in another format", HelpGroup.SHOWING,
@@ -159,16 +159,16 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("remove-filter", "backspace", "remove filter", "remove the filter that was added last",
                 HelpGroup.SHOWING, shown="bksp", aliases=("remove-filter",), is_local=True, in_replay=False,
                 where=CommandLocation("tail", "Open a topic and add a filter")),
-        Command("find-elsewhere", "F", "trace", "search other topics for this key or trace ID", HelpGroup.MOVING,
+        Command("trace", "F", "trace", "search other topics for this key or trace ID", HelpGroup.MOVING,
                 aliases=("trace",), is_local=True, in_replay=False, where=_SELECT,
                 keywords="correlation id, trace id, search across topics, search all topics, search multiple topics"),
-        Command("stop-reading", "ctrl+x", "stop tail", "stop the tail or search and keep its results",
+        Command("stop-search", "ctrl+x", "stop tail", "stop the tail or search and keep its results",
                 HelpGroup.SHOWING, shown="^x", aliases=("stop-search",), is_local=True, in_replay=False, where=_OPEN,
                 keywords="cancel search"),
-        Command("pin-tail", "underscore", "pin tail", "pin the tail below other screens, or unpin it",
+        Command("watch-tail", "underscore", "pin tail", "pin the tail below other screens, or unpin it",
                 HelpGroup.SHOWING, shown="_", aliases=("watch-tail",), is_local=True, in_replay=False, where=_OPEN,
                 keywords="pin, unpin, split screen, pane, dock"),
-        Command("send-again", "", "resend", "resend the record, optionally edited", HelpGroup.CHANGING,
+        Command("resend", "", "resend", "resend the record, optionally edited", HelpGroup.CHANGING,
                 aliases=("resend",), operation="produce", opens="views.resend.opening.send_again",
                 specializes="produce", is_local=True, needs_topic=True, needs_selection=True, where=_SELECT,
                 keywords="send again, republish, replay record, edit record, copy record to topic, "

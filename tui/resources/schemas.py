@@ -36,7 +36,7 @@ def _selected_schema_location(view: SelectionSource) -> Location | None:
     is selected.
     """
     topic = view.current_topic()
-    return view.location_for_command("schema-here") or (
+    return view.location_for_command("show-schema") or (
         None if topic is None else Location(ScreenName.SCHEMAS, topic)
     )
 
@@ -63,10 +63,10 @@ RESOURCE_TYPE: Final = ResourceType(
                "schema versions, compare schemas"),
     ),
     (
-        Command("schema-here", "v", "schema", "show the schema of the record or topic", HelpGroup.MOVING,
+        Command("show-schema", "v", "schema", "show the schema of the record or topic", HelpGroup.MOVING,
                 aliases=("show-schema",), destination=_selected_schema_location, is_local=True, in_replay=False,
                 where=CommandLocation("tail", "Select a record that has a schema")),
-        Command("set-compatibility", "", "set compatibility", "set the subject's compatibility level",
+        Command("compatibility", "", "set compatibility", "set the subject's compatibility level",
                 HelpGroup.CHANGING, aliases=("compatibility",), operation="set-compatibility",
                 opens="views.schemas.changes.set_compatibility", specializes="edit-config", is_local=True,
                 where=_SELECT,

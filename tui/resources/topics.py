@@ -103,11 +103,10 @@ def _charted_topics(location: Location) -> tuple[str, ...]:
     return subject_topics(location.subject)
 
 
-def _sort_command(name: str, help_text: str, *, keywords: str, word: str = "") -> Command:
+def _sort_command(name: str, help_text: str, *, keywords: str) -> Command:
     """Create a command that opens the topic list in the named order."""
     location = Location(ScreenName.TOPICS, aspect=name)
-    word = word or name
-    return Command(name, "", word, help_text, HelpGroup.SCREENS, aliases=(word,), keywords=keywords,
+    return Command(name, "", name, help_text, HelpGroup.SCREENS, aliases=(name,), keywords=keywords,
                    destination=lambda _: location, starts_over=True)  # fmt: skip
 
 
@@ -191,7 +190,7 @@ RESOURCE_TYPE: Final = ResourceType(
         _sort_command("busiest", "sort topics by messages per second",
                       keywords="top, top topics, hot topics, most active"),
         _sort_command("stopped", "list topics whose traffic has stopped", keywords="no traffic, silent topics"),
-        _sort_command("began", "list topics whose traffic just started", word="started", keywords="new traffic"),
+        _sort_command("started", "list topics whose traffic just started", keywords="new traffic"),
         Command("describe", "d", "configs", "show the configs of the topic, broker or group", HelpGroup.MOVING,
                 aliases=("describe",), is_local=True, where=_SELECT,
                 keywords="config, configuration, settings, properties, overrides, topic config, broker config, "
@@ -208,18 +207,18 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("internal", "i", "internal", "show or hide internal topics", HelpGroup.SHOWING,
                 aliases=("internal",), is_local=True, where=CommandLocation("topics"),
                 keywords="system topics, hidden topics, __consumer_offsets"),
-        Command("break-down", "vertical_line", "break down", "chart the busiest partitions or brokers too",
+        Command("split-chart", "vertical_line", "break down", "chart the busiest partitions or brokers too",
                 HelpGroup.SHOWING, shown="|", aliases=("split-chart",), is_local=True, where=CommandLocation("chart"),
                 keywords="per partition, per broker, more series"),
-        Command("shorter", "left_square_bracket", "zoom in", "show a shorter time range", HelpGroup.SHOWING,
+        Command("zoom-in", "left_square_bracket", "zoom in", "show a shorter time range", HelpGroup.SHOWING,
                 shown="[", aliases=("zoom-in",), is_local=True, where=CommandLocation("chart")),
-        Command("longer", "right_square_bracket", "zoom out", "show a longer time range", HelpGroup.SHOWING,
+        Command("zoom-out", "right_square_bracket", "zoom out", "show a longer time range", HelpGroup.SHOWING,
                 shown="]", aliases=("zoom-out",), is_local=True, where=CommandLocation("chart")),
         Command("create", "n", "new", "create a topic", HelpGroup.CHANGING, aliases=("create",),
                 argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create",
                 opens_in_demo="views.topics.demo_dialogs.create",
                 keywords="create topic, new topic, create compacted topic"),
-        Command("create-like", "N", "clone", "create a topic with the same configs", HelpGroup.CHANGING,
+        Command("clone", "N", "clone", "create a topic with the same configs", HelpGroup.CHANGING,
                 aliases=("clone",), operation="create-topic", opens="views.topics.changes.create_like", is_local=True,
                 needs_topic=True, needs_selection=True, where=_SELECT,
                 keywords="clone topic, duplicate topic, copy topic"),

@@ -57,7 +57,7 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("add-user", "", "add user", "create a SCRAM user", HelpGroup.CHANGING,
-                aliases=("add-user",), operation="set-user", specializes="add-rule", makes_new=True, is_local=True,
+                aliases=("add-user",), operation="set-user", specializes="add", makes_new=True, is_local=True,
                 where=CommandLocation("users")),
         Command("set-password", "", "set password", "change the SCRAM user's password", HelpGroup.CHANGING,
                 aliases=("set-password",), argument=USER, operation="set-user", specializes="edit-config",

@@ -17,7 +17,7 @@ from ktui.tui.text.partition_states import summary_text
 from ktui.tui.views.object_keys import destination
 from ktui.widgets.text.cells import TextRun
 
-PICKABLE: Final = frozenset({"tail-here", "history", "describe"})
+PICKABLE: Final = frozenset({"show-records", "history", "describe"})
 _RANKS: Final = {state: rank for rank, state in enumerate(State)}
 
 
@@ -32,14 +32,14 @@ def commands_with_choice(subject: Subject, targets: Mapping[str, Ref]) -> frozen
     if subject.related is not None:
         return PICKABLE.difference(targets)
     has_topics = subject.nearest(Kind.BROKER) or subject.nearest(Kind.GROUP)
-    return frozenset({"tail-here"}.difference(targets) if has_topics else ())
+    return frozenset({"show-records"}.difference(targets) if has_topics else ())
 
 
 def find_choices(command: str, subject: Subject, state: ClusterState) -> Steps[list[Choice]]:
     """Incrementally list where the command can lead from this row, worst first."""
     if (group := subject.nearest(Kind.GROUP)) is not None:
         detail = state.groups.details.get(group.name)
-        parts = sorted((detail and detail.parts) or (), key=lambda part: -(part.lag or 0))
+        parts = sorted((detail and detail.partitions) or (), key=lambda part: -(part.lag or 0))
         return [
             Choice(f"{part.topic}-{part.index}", TextRun(f"lag {number(part.lag)}"), unread_records(part))
             for part in parts

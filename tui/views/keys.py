@@ -14,11 +14,12 @@ NO_PRIORITY_KEYS: Final[Mapping[str, str]] = {}
 
 _COMMAND_ORDER: Final = (
     "next-problem", "step", "open", "elect-unclean",
-    "follow", "next-tab", "why-here", "filter", "from", "leaders-only", "out-of-sync",
-    "tail-here", "sort", "create", "delete", "edit-config", "produce", "cancel-move", "clear-throttle", "elect", "move",
-    "chart", "shorter", "longer", "history", "connected", "describe", "add-partitions", "problems-only",
-    "all-partitions", "schema-here", "mark", "unmark", "internal", "export", "copy", "pause", "mark-all",
-    "create-like", "reverse", "utc", "refresh",
+    "follow", "next-tab", "diagnose", "filter", "from", "leaders-only", "out-of-sync",
+    "show-records", "sort", "create", "delete", "edit-config", "produce", "cancel-reassignment", "clear-throttle",
+    "elect", "reassign",
+    "chart", "zoom-in", "zoom-out", "history", "related", "describe", "add-partitions", "only-problems",
+    "all-partitions", "show-schema", "mark", "unmark", "internal", "export", "copy", "pause", "mark-all",
+    "clone", "reverse", "utc", "refresh",
 )  # fmt: skip
 """The commands in order of usefulness. They follow the view's own priority keys."""
 _CREATE: Final = "create"
@@ -32,7 +33,7 @@ another resource of the listed type.
 """
 _DELETE: Final = "delete"
 """The generic delete command. Where it is not offered, the hint for `create` is hidden as ambiguous."""
-_ALWAYS_SHOWN: Final = ("command", "help")
+_ALWAYS_SHOWN: Final = ("cmd", "help")
 FILTER_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("enter", "apply"), ("esc", "clear"), ("!text", "exclude"), ("~expr", "regular expression"),
 )  # fmt: skip
@@ -67,8 +68,8 @@ def key_bar_entries(
     longer reserved and can be displaced by those before it. `labels` replaces the label of any command.
     """
     is_topic_screen = _DELETE in offered and _NON_TOPIC_DELETES.isdisjoint(offered)
-    misleading = {_CREATE: not is_topic_screen, "chart": "tail-here" not in offered}
-    misleading["why-here"] = "leaders-only" in offered  # The broker may be down.
+    misleading = {_CREATE: not is_topic_screen, "chart": "show-records" not in offered}
+    misleading["diagnose"] = "leaders-only" in offered  # The broker may be down.
 
     def entry(name: str) -> KeyEntry:
         """Return a command's key and label."""

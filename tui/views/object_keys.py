@@ -23,22 +23,23 @@ from ktui.tui.subject import CLUSTER, Kind, Ref, Subject
 
 KEYS: Final[Mapping[Kind, Mapping[str, str]]] = {
     Kind.TOPIC: {
-        "tail-here": "tail topic", "chart": "chart topic", "history": "topic history", "describe": "topic configs",
-        "why-here": "topic problems", "schema-here": "schema", "edit-config": "edit topic",
-        "move": "reassign topic", "elect": "elect for topic", "elect-unclean": "unclean election",
-        "add-partitions": "add partitions", "create-like": "clone topic", "delete": "delete topic",
+        "show-records": "tail topic", "chart": "chart topic", "history": "topic history", "describe": "topic configs",
+        "diagnose": "topic problems", "show-schema": "schema", "edit-config": "edit topic",
+        "reassign": "reassign topic", "elect": "elect for topic", "elect-unclean": "unclean election",
+        "add-partitions": "add partitions", "clone": "clone topic", "delete": "delete topic",
         "delete-records": "delete records",
     },
     Kind.PARTITION: {
-        "why-here": "problems", "move": "reassign", "elect": "elect", "elect-unclean": "unclean election",
+        "diagnose": "problems", "reassign": "reassign", "elect": "elect", "elect-unclean": "unclean election",
     },
     Kind.BROKER: {
         "chart": "chart broker", "history": "broker events", "describe": "broker configs",
-        "why-here": "broker latency", "leaders-only": "leaders", "out-of-sync": "out of sync",
-        "log-levels": "log levels", "edit-config": "edit broker", "move": "drain broker", "elect": "elect for broker",
+        "diagnose": "broker latency", "leaders-only": "leaders", "out-of-sync": "out of sync",
+        "log-levels": "log levels", "edit-config": "edit broker", "reassign": "drain broker",
+        "elect": "elect for broker",
     },
     Kind.GROUP: {
-        "history": "group history", "describe": "group configs", "why-here": "diagnose group",
+        "history": "group history", "describe": "group configs", "diagnose": "diagnose group",
         "edit-config": "edit group", "reset-offsets": "reset offsets", "delete": "delete group",
         "delete-group": "delete group",
     },
@@ -59,15 +60,15 @@ _DIAGNOSES: Final = {Kind.BROKER: "latency", Kind.GROUP: "diagnose"}
 
 EXCEPTIONS: Final[Mapping[str, Mapping[Kind, tuple[str, ...]]]] = {
     "overview": {Kind.CLUSTER: ("elect",)},
-    "brokers": {Kind.BROKER: ("chart", "history", "describe", "edit-config", "elect", "why-here")},
-    "broker": {Kind.BROKER: ("chart", "history", "edit-config", "elect"), Kind.TOPIC: ("move",)},
-    "topic": {Kind.TOPIC: ("edit-config", "move", "elect", "elect-unclean", "add-partitions", "delete")},
+    "brokers": {Kind.BROKER: ("chart", "history", "describe", "edit-config", "elect", "diagnose")},
+    "broker": {Kind.BROKER: ("chart", "history", "edit-config", "elect"), Kind.TOPIC: ("reassign",)},
+    "topic": {Kind.TOPIC: ("edit-config", "reassign", "elect", "elect-unclean", "add-partitions", "delete")},
     "problems": {Kind.TOPIC: ("elect",), Kind.BROKER: ("elect",), Kind.CLUSTER: ("elect",)},
     "events": {Kind.TOPIC: ("chart",), Kind.CLUSTER: ("chart",)},
     "quorum": {Kind.CLUSTER: ("chart", "history")},
     "connector": {Kind.CONNECTOR: ("edit-config", "delete")},
     "group": {
-        Kind.PARTITION: ("tail-here",),
+        Kind.PARTITION: ("show-records",),
         Kind.GROUP: ("edit-config", "reset-offsets", "delete", "delete-group"),
     },
     "why": {Kind.GROUP: ("reset-offsets",)},
@@ -108,8 +109,8 @@ def key_labels(subject: Subject, targets: Mapping[str, Ref]) -> dict[str, str]:
     """Return the labels of the commands whose usual title would not say what they do on this row."""
     labels = {name: KEYS[ref.kind][name] for name, ref in targets.items() if ref is not subject.object}
     labels.pop("reset-offsets", None)  # On a group's own pages, its form opens on the selected row.
-    if (ref := targets.get("why-here")) is not None:
-        labels.setdefault("why-here", _DIAGNOSES.get(ref.kind, "problems"))
+    if (ref := targets.get("diagnose")) is not None:
+        labels.setdefault("diagnose", _DIAGNOSES.get(ref.kind, "problems"))
     return labels
 
 
@@ -119,18 +120,18 @@ def destination(command: str, ref: Ref) -> Location | None:
     match ref.kind:
         case Kind.TOPIC | Kind.PARTITION:
             places = {
-                "tail-here": Location(ScreenName.TAIL, name),
+                "show-records": Location(ScreenName.TAIL, name),
                 "chart": Location(ScreenName.CHART, name),
                 "history": Location(ScreenName.TOPIC, name, "history"),
                 "describe": Location(ScreenName.TOPIC, name, "configuration"),
-                "why-here": Location(ScreenName.PROBLEMS, f"topic:={ref.full_name}"),
+                "diagnose": Location(ScreenName.PROBLEMS, f"topic:={ref.full_name}"),
             }
         case Kind.BROKER:
             places = {
                 "chart": Location(ScreenName.CHART, int(name)),
                 "history": Location(ScreenName.EVENTS, int(name)),
                 "describe": Location(ScreenName.BROKER_SETTINGS, int(name)),
-                "why-here": Location(ScreenName.LATENCY, int(name)),
+                "diagnose": Location(ScreenName.LATENCY, int(name)),
                 "log-levels": Location(ScreenName.LOG_LEVELS, int(name)),
                 "leaders-only": Location(ScreenName.BROKER, int(name), command),
                 "out-of-sync": Location(ScreenName.BROKER, int(name), command),
@@ -139,7 +140,7 @@ def destination(command: str, ref: Ref) -> Location | None:
             places = {
                 "history": Location(ScreenName.GROUP_HISTORY, name),
                 "describe": Location(ScreenName.GROUP, name, "configs"),
-                "why-here": Location(ScreenName.WHY, name),
+                "diagnose": Location(ScreenName.WHY, name),
             }
         case _:
             places = {"chart": Location(ScreenName.CHART), "history": Location(ScreenName.EVENTS)}

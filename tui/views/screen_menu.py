@@ -41,7 +41,7 @@ def _entry(screen: Screen, keymap: Mapping[str, str], note: str) -> Line:
     label = screen.label.lower()
     return (
         TextRun(f" {key_text(command, keymap):1} ", Tone.KEY),
-        TextRun(label if label in command.aliases else command.aliases[0]),
+        TextRun(label if label in command.aliases else command.name),
         TextRun(f" {screen.argument.value}" if screen.argument.is_required else "", Tone.MUTED),
         TextRun(note and f" ({note})", Tone.WARN),
     )

@@ -146,7 +146,7 @@ class TableScreen(View):
             "mark": table.can_mark and table.cursor_key is not None,
             "mark-all": table.can_mark and table.cursor_key is not None,
             "unmark": bool(self.marks),
-            "problems-only": self._row_kind in _HAVE_PROBLEMS and not self._HAS_PROBLEM_TOGGLE,
+            "only-problems": self._row_kind in _HAVE_PROBLEMS and not self._HAS_PROBLEM_TOGGLE,
         }
         return frozenset(name for name, is_offered in applies.items() if is_offered)
 
@@ -166,7 +166,7 @@ class TableScreen(View):
                 self.sort_by(sort[0], not sort[1])
             case "mark":
                 self.active_table.action_mark()
-            case "problems-only":
+            case "only-problems":
                 self._toggle_problems_only()
             case "mark-all":
                 self._mark_all()

@@ -32,7 +32,7 @@ class ScreenTabs(TabBar):
             for screen in NUMBERED
             if screen.name in offered and screen.is_useful(state.cluster_state)
         }
-        more = Tab("command", state.key("command"), "more", "more", keeps_title=True)
+        more = Tab("cmd", state.key("cmd"), "more", "more", keeps_title=True)
         self.show((*build_tabs(useful, state.settings.keymap, badges), more), current_tab(places))
 
 

@@ -412,7 +412,7 @@ class View(Vertical):
 
         Raises `CommandError` if the view does not support the command.
         """
-        screen = "Problems" if name == "put-off" else "Records"
+        screen = "Problems" if name == "snooze" else "Records"
         raise CommandError(f"{BY_NAME[name].display_name} works only on the {screen} screen.")
 
     def change_pace(self, factor: float) -> str | None:

@@ -307,7 +307,8 @@ class DeadLetterSender:
             return
         wait_s = self._change.wait_s
         self._context.report_waiting(
-            f"Sent the first record for cause {prepared.dead_letter.cause.id}. Waiting {wait_s}s to see if it fails again."
+            f"Sent the first record for cause {prepared.dead_letter.cause.id}. "
+            f"Waiting {wait_s}s to see if it fails again."
         )
         if await watch.wait_for_return(
             lambda dead_letter: _is_trial_record(dead_letter, prepared, written), wait_s, self._tally.stop

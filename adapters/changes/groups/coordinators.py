@@ -244,7 +244,10 @@ async def reject_hidden_topics(
     if hidden:
         code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
         names = ", ".join(sorted(hidden))
-        text = f"{not_done_text}: you are not authorized to read its offsets on {names}. Requires Describe on topic {names}."
+        text = (
+            f"{not_done_text}: you are not authorized to read its offsets on {names}. "
+            f"Requires Describe on topic {names}."
+        )
         raise AuthorizationError(code, error_code_name(code), text)
 
 

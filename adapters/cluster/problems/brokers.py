@@ -111,16 +111,16 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         return  # with no address to query, the registrations show whether any broker is up
     # While the network may be the cause, other clients may be unaffected.
     offline = 0 if kind is not None and kind.is_inconclusive else snapshot.topics.partition_count
-    effect = ProblemImpact(offline=offline, count=len(snapshot.brokers) or None)
+    impact = ProblemImpact(offline=offline, count=len(snapshot.brokers) or None)
     if snapshot.has_bootstrap_failed:
         health = snapshot.topics.health  # from ZooKeeper
-        effect = ProblemImpact(offline=health.offline, refuse_writes=health.under_min_isr)
+        impact = ProblemImpact(offline=health.offline, refuse_writes=health.under_min_isr)
     yield Problem(
         kind=ProblemKind.CLUSTER_UNREACHABLE,
-        about=ProblemSubject(),
+        subject=ProblemSubject(),
         severity=Severity.RED,
         since=since,
-        effect=effect,
+        impact=impact,
         next=SuggestedAction.START,
         reason=reason,
         failure=kind,
@@ -150,10 +150,10 @@ def _unreachable_listeners_problem(snapshot: ClusterSnapshot, fault: ReadFailure
     addresses = (
         str(Address(broker.host, broker.port)) for broker in up if broker.host and broker.port is not None
     )
-    about = ProblemSubject(advertised=next(addresses, None))
+    subject = ProblemSubject(advertised=next(addresses, None))
     return Problem(
         ProblemKind.CLUSTER_UNREACHABLE,
-        about,
+        subject,
         Severity.RED,
         next=SuggestedAction.CHECK_LISTENERS,
         reason=fault.reason,
@@ -164,9 +164,9 @@ def check_cluster_mismatch(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each bootstrap or advertised address that leads to another cluster."""
     for fault in snapshot.faults:
         if fault.what == CLUSTER_MISMATCH:
-            about = ProblemSubject(place=fault.where)
+            subject = ProblemSubject(place=fault.where)
             reason = f"{fault.where} {fault.reason}"
-            yield Problem(ProblemKind.CLUSTER_MISMATCH, about, Severity.RED, fault.since, reason=reason)
+            yield Problem(ProblemKind.CLUSTER_MISMATCH, subject, Severity.RED, fault.since, reason=reason)
 
 
 def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
@@ -181,12 +181,12 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     order = {broker: _brokers_to_start_first(broker, offline[broker], down_ids) for broker in down_ids}
     for broker in down:
         affected = deficits[broker.id]
-        effect = replace(
+        impact = replace(
             summarize_deficits(affected), topic=only_unavailable_topic(snapshot.topics, affected)
         )
         severity = Severity.AMBER
         action = SuggestedAction.START if broker.state is BrokerState.MISSING else SuggestedAction.INVESTIGATE
-        if effect.offline or effect.refuse_writes:
+        if impact.offline or impact.refuse_writes:
             severity = Severity.RED
         elif is_drained(snapshot, broker.id):
             # ZooKeeper removes a broker's registration automatically.
@@ -201,10 +201,10 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             action, reason = _advice_for_stale(snapshot, broker)
         yield Problem(
             kind=DOWN_BROKER_KINDS[broker.state],
-            about=ProblemSubject(broker=broker.id),
+            subject=ProblemSubject(broker=broker.id),
             severity=severity,
             since=broker.outage_since,
-            effect=effect,
+            impact=impact,
             next=action,
             reason=reason,
             may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
@@ -220,15 +220,15 @@ def check_missing_listeners(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     for fault in snapshot.faults:
         if fault.what == MISSING_LISTENER and fault.is_urgent and (broker := fault.broker) is not None:
             affected = _deficits_by_broker(count_deficits(snapshot.topics), frozenset({broker}))[broker]
-            effect = summarize_deficits(affected)
+            impact = summarize_deficits(affected)
             # ZooKeeper and the metadata log name the leaders that the brokers withhold.
             leads = snapshot.shares.get(broker, EMPTY_SHARE).leaders or may_lead_unseen(snapshot, broker)
-            blocks_clients = effect.offline or effect.refuse_writes or leads
+            blocks_clients = impact.offline or impact.refuse_writes or leads
             yield Problem(
                 ProblemKind.BROKER_MISSING,
                 ProblemSubject(broker=broker),
                 Severity.RED if blocks_clients else Severity.AMBER,
-                effect=effect,
+                impact=impact,
                 next=SuggestedAction.ADD_LISTENER,
                 reason=fault.reason,
                 may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
@@ -261,9 +261,9 @@ def mark_if_zookeeper_suspected(snapshot: ClusterSnapshot, problem: Problem) -> 
 
 def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
     """Mark a missing broker whose process is already running. Return any other problem unchanged."""
-    if problem.kind is not ProblemKind.BROKER_MISSING or problem.about.broker is None:
+    if problem.kind is not ProblemKind.BROKER_MISSING or problem.subject.broker is None:
         return problem
-    broker = snapshot.broker(problem.about.broker)
+    broker = snapshot.broker(problem.subject.broker)
     if broker is None or problem.next is SuggestedAction.ADD_LISTENER:
         return problem
     is_running = has_fetched_while_missing(snapshot, broker)
@@ -324,10 +324,10 @@ def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         if health.condition is NodeCondition.NOT_RESPONDING and health.since is not None:
             yield Problem(
                 kind=ProblemKind.BROKER_NOT_RESPONDING,
-                about=ProblemSubject(broker=broker.id),
+                subject=ProblemSubject(broker=broker.id),
                 severity=Severity.AMBER,
                 since=health.since,
-                effect=ProblemImpact(may_stall=snapshot.shares.get(broker.id, EMPTY_SHARE).in_sync),
+                impact=ProblemImpact(may_stall=snapshot.shares.get(broker.id, EMPTY_SHARE).in_sync),
                 next=SuggestedAction.CHECK_BROKER,
                 reason=_SILENT if broker.id not in refusing else _NOT_FENCED if broker.version else _REFUSING,
                 may_follow_from=(CLUSTER_UNREACHABLE_KEY,),

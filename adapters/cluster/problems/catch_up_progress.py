@@ -79,10 +79,10 @@ def _lagging_sizes(
     snapshot: ClusterSnapshot, subjects: Iterable[ProblemSubject]
 ) -> Iterator[tuple[_Replica, int, int]]:
     """Yield each out-of-sync replica whose size is known, with that size and the bytes that it lacks."""
-    for about in subjects:
-        if (topic := snapshot.topics.get(about.topic or "")) is None:
+    for subject in subjects:
+        if (topic := snapshot.topics.get(subject.topic or "")) is None:
             continue
-        for index in about.partitions:
+        for index in subject.partitions:
             row = partition_at(topic.table, index)
             goal = snapshot.sizes.of_replica(row.leader, topic.name, index)
             for broker in set(row.replicas).difference(row.isr):

@@ -98,7 +98,7 @@ class CatchUpProblems:
         followers = _healthy_brokers(snapshot) if topics else set()
         lagging = [topic for topic in topics if topic.is_explained_by(followers)]
         behind = followers & set().union(*(topic.brokers for topic in lagging))
-        self.progress.follow(snapshot, behind, (topic.problem.about for topic in lagging), now)
+        self.progress.follow(snapshot, behind, (topic.problem.subject for topic in lagging), now)
         lagging = [topic for topic in lagging if not limits.ignores(topic.problem)]
         self._isolated = self._without_recovering(_isolated_brokers(snapshot, followers, behind))
         self._newly_silent = _newly_silent_brokers(snapshot, now)
@@ -156,7 +156,7 @@ class CatchUpProblems:
         """Return the brokers that lag in several topics, or that did so and have lagged long enough to alert."""
         counts: Counter[int] = Counter()
         for topic in lagging:
-            counts.update(dict.fromkeys(topic.brokers, 1 if topic.problem.about.topic else MIN_TOPICS))
+            counts.update(dict.fromkeys(topic.brokers, 1 if topic.problem.subject.topic else MIN_TOPICS))
         self._lagging_from = {broker: self._lagging_from.get(broker, now) for broker in counts}
         established = (
             broker
@@ -209,7 +209,7 @@ def _split_by_isolation(
     peers = set(isolation.peers)
     for problem, deficits in topics:
         explained = Counter({deficit: count for deficit, count in deficits.items() if broker in deficit.out})
-        if (topic := snapshot.topics.get(problem.about.topic or "")) is None:  # the unlisted topics
+        if (topic := snapshot.topics.get(problem.subject.topic or "")) is None:  # the unlisted topics
             explained.update(
                 {deficit: count for deficit, count in deficits.items() if peers >= set(deficit.out)}
             )
@@ -237,13 +237,13 @@ def _isolation_problems(
         yield from (replace(topic.problem, reason=reason) for topic in own)
         return
     deficits = sum((Counter(topic.deficits) for topic in own), Counter[ReplicaDeficit]())
-    effect = replace(summarize_deficits(deficits), may_stall=_count_stuck(snapshot, broker, isolation))
+    impact = replace(summarize_deficits(deficits), may_stall=_count_stuck(snapshot, broker, isolation))
     cause = Problem(
         kind=ProblemKind.BROKER_ISOLATED,
-        about=ProblemSubject(broker=broker, peers=isolation.peers),
-        severity=Severity.RED if effect.refuse_writes else Severity.AMBER,
+        subject=ProblemSubject(broker=broker, peers=isolation.peers),
+        severity=Severity.RED if impact.refuse_writes else Severity.AMBER,
         since=_earliest_start(own),
-        effect=replace(effect, topic=only_unavailable_topic(snapshot.topics, deficits)),
+        impact=replace(impact, topic=only_unavailable_topic(snapshot.topics, deficits)),
         next=SuggestedAction.CHECK_NETWORK,
         reason=_COMMON_END if len(isolation.peers) > 1 else _EITHER_END,
         may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
@@ -267,7 +267,7 @@ def _count_stuck(snapshot: ClusterSnapshot, broker: int, isolation: Isolation) -
 
 def _earliest_start(topics: Sequence[_LaggingTopic]) -> float | None:
     """Return when the first of the listed topics became unhealthy, or None if one was so from the start."""
-    starts = [problem.since for problem, _ in topics if problem.about.topic is not None]
+    starts = [problem.since for problem, _ in topics if problem.subject.topic is not None]
     known = [since for since in starts if since is not None]
     return min(known, default=None) if len(known) == len(starts) else None
 
@@ -286,14 +286,14 @@ def _broker_problem(
         for deficit, count in count_deficits(snapshot.topics).items()
         if broker in deficit.out and deficit.which is not PartitionClass.OFFLINE
     )
-    effect = summarize_deficits(deficits)
+    impact = summarize_deficits(deficits)
     replicas = snapshot.shares.get(broker, EMPTY_SHARE).replicas
     return Problem(
         kind=ProblemKind.BROKER_CATCHING_UP,
-        about=ProblemSubject(broker=broker),
-        severity=Severity.RED if effect.refuse_writes else Severity.AMBER,
+        subject=ProblemSubject(broker=broker),
+        severity=Severity.RED if impact.refuse_writes else Severity.AMBER,
         since=since,
-        effect=replace(effect, count=out_of_sync, topic=only_unavailable_topic(snapshot.topics, deficits)),
+        impact=replace(impact, count=out_of_sync, topic=only_unavailable_topic(snapshot.topics, deficits)),
         next=SuggestedAction.INVESTIGATE,
         reason=f"{out_of_sync:,} of {counted(replicas, 'replica')} out of sync",
         may_follow_from=(CLUSTER_UNREACHABLE_KEY,),

@@ -68,7 +68,7 @@ def check_controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 def _is_every_node_silent(snapshot: ClusterSnapshot) -> bool:
     """Return whether no broker and no controller responds, so that none is left to report a lost quorum."""
     is_unanswered = snapshot.is_unanswered and snapshot.authentication_fault is None
-    responses = {probe.answers for probe in snapshot.controllers}
+    responses = {probe.responds for probe in snapshot.controllers}
     return is_unanswered and snapshot.controller is None and responses == {False}
 
 
@@ -77,13 +77,13 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     if (fault := snapshot.zookeeper_fault) is None:
         return
     kind = ProblemKind.ZOOKEEPER_UNREACHABLE
-    about = ProblemSubject()
+    subject = ProblemSubject()
     since = fault.since if SourceName.ZOOKEEPER in snapshot.sources else None
     reason = fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX)
     if snapshot.only_ktui_lacks_zookeeper:
         yield Problem(
             kind,
-            about,
+            subject,
             Severity.AMBER,
             since,
             next=SuggestedAction.CHECK_NETWORK,
@@ -91,15 +91,15 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             may_be_running=not snapshot.may_brokers_lack_zookeeper,
         )
     else:
-        effect = ProblemImpact(stalled=count_stalled(snapshot))
+        impact = ProblemImpact(stalled=count_stalled(snapshot))
         # Only a refused connection shows that ZooKeeper is stopped. Older recordings have just the text.
         is_stopped = reports_refusal(reason) if fault.kind is None else fault.kind is FailureKind.REFUSED
         yield Problem(
             kind=kind,
-            about=about,
+            subject=subject,
             severity=Severity.RED,
             since=since,
-            effect=effect,
+            impact=impact,
             next=SuggestedAction.START,
             reason=reason,
             may_be_running=not is_stopped,
@@ -128,12 +128,12 @@ def _check_zookeeper_servers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 def unresponsive_controllers(probes: Sequence[ControllerProbe]) -> list[ControllerProbe]:
     """Return the controllers that do not respond, although they should be reachable from this machine."""
-    return [probe for probe in probes if probe.answers is False]
+    return [probe for probe in probes if probe.responds is False]
 
 
 def confirmed_down_controllers(probes: Sequence[ControllerProbe]) -> list[ControllerProbe]:
     """Return the unresponsive controllers, unless a firewall in front of all controllers would look the same."""
-    is_route_open = len(probes) == 1 or any(probe.answers for probe in probes)
+    is_route_open = len(probes) == 1 or any(probe.responds for probe in probes)
     return [probe for probe in unresponsive_controllers(probes) if is_route_open or probe.is_confirmed_down]
 
 
@@ -152,16 +152,16 @@ def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
     """Return the problem for a KRaft quorum without a leader, including how many voters it lacks for a majority."""
     probes = snapshot.controllers
     down = _controllers_to_recover(snapshot)
-    responding = sum(1 for probe in probes if probe.answers)
+    responding = sum(1 for probe in probes if probe.responds)
     shortfall = quorum_majority(len(probes)) - sum(probe.can_vote for probe in probes) if probes else 0
     # Only a leader reports replaced disks. If ktui never saw one, a controller that responds may have no vote.
     are_voters_confirmed = any(probe.log_end is not None for probe in probes)
     return Problem(
         kind=ProblemKind.NO_CONTROLLER,
-        about=ProblemSubject(controllers=tuple(probe.id for probe in down if probe.id is not None)),
+        subject=ProblemSubject(controllers=tuple(probe.id for probe in down if probe.id is not None)),
         severity=Severity.RED,
         since=_majority_lost_at(probes, down),
-        effect=ProblemImpact(
+        impact=ProblemImpact(
             may_fail=-shortfall if down and shortfall > 0 else None,
             count=len(probes) or None,
             stalled=count_stalled(snapshot),
@@ -205,16 +205,16 @@ def _majority_lost_at(probes: Sequence[ControllerProbe], down: Sequence[Controll
 
 
 def _missing_controller_problem(
-    snapshot: ClusterSnapshot, probe: ControllerProbe, effect: ProblemImpact | None = None
+    snapshot: ClusterSnapshot, probe: ControllerProbe, impact: ProblemImpact | None = None
 ) -> Problem:
     """Return the problem for a controller that does not respond."""
-    about = ProblemSubject(controller=probe.id, place=probe.address if probe.id is None else None)
+    subject = ProblemSubject(controller=probe.id, place=probe.address if probe.id is None else None)
     return Problem(
         kind=ProblemKind.CONTROLLER_MISSING,
-        about=about,
+        subject=subject,
         severity=Severity.AMBER,
         since=probe.since,
-        effect=effect or ProblemImpact(),
+        impact=impact or ProblemImpact(),
         next=SuggestedAction.START,
         reason=probe.reason,
         may_follow_from=(NO_CONTROLLER_KEY, *_combined_node_keys(snapshot, probe.id)),
@@ -227,10 +227,10 @@ def _combined_node_keys(snapshot: ClusterSnapshot, controller: int | None) -> tu
     if controller is None or snapshot.broker(controller) is None:
         return ()
     kinds = (ProblemKind.BROKER_CUT_OFF, ProblemKind.BROKER_NOT_RESPONDING)
-    about = ProblemSubject(broker=controller)
+    subject = ProblemSubject(broker=controller)
     return (
         *down_broker_keys(snapshot.brokers, (controller,))[1:],
-        *(problem_key(kind, about) for kind in kinds),
+        *(problem_key(kind, subject) for kind in kinds),
     )
 
 
@@ -246,9 +246,9 @@ def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     running = len(quorum.voters) - sum(1 for _ in lost)
     # A leader that has lost its majority commits nothing, but resigns only after a timeout.
     may_fail = running - majority if running < majority else max(0, caught_up - majority)
-    effect = ProblemImpact(may_fail=may_fail)
+    impact = ProblemImpact(may_fail=may_fail)
     for voter in lagging:
-        problem = _lagging_voter_problem(snapshot, quorum, voter, effect)
+        problem = _lagging_voter_problem(snapshot, quorum, voter, impact)
         is_early = (
             may_fail >= 0 and _awaits_broker_check(snapshot, voter) and not replacement_of(quorum, voter)
         )
@@ -256,16 +256,16 @@ def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def _lagging_voter_problem(
-    snapshot: ClusterSnapshot, quorum: Quorum, voter: QuorumReplica, effect: ProblemImpact
+    snapshot: ClusterSnapshot, quorum: Quorum, voter: QuorumReplica, impact: ProblemImpact
 ) -> Problem:
     if (probe := _failed_probe(snapshot, voter)) is not None:
-        return _missing_controller_problem(snapshot, probe, effect)
+        return _missing_controller_problem(snapshot, probe, impact)
     if (replacement := replacement_of(quorum, voter)) is not None:
-        return _replaced_voter_problem(snapshot, voter, replacement, effect)
-    about = ProblemSubject(controller=voter.id)
+        return _replaced_voter_problem(snapshot, voter, replacement, impact)
+    subject = ProblemSubject(controller=voter.id)
     causes = _combined_node_keys(snapshot, voter.id)
     problem = Problem(
-        ProblemKind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
+        ProblemKind.CONTROLLER_MISSING, subject, Severity.AMBER, impact=impact, may_follow_from=causes
     )
     if (health := voter_health(snapshot, voter)).condition is not NodeCondition.DOWN:
         return problem
@@ -300,7 +300,9 @@ def suspect_combined_nodes(snapshot: ClusterSnapshot) -> Iterator[int]:
 def _has_responded(snapshot: ClusterSnapshot, quorum: Quorum, voter: QuorumReplica) -> bool:
     """Return whether a voter has responded to ktui, not counting a response from before the last election."""
     return any(
-        probe.id == voter.id and probe.answers and (probe.epoch is None or probe.epoch >= quorum.leader_epoch)
+        probe.id == voter.id
+        and probe.responds
+        and (probe.epoch is None or probe.epoch >= quorum.leader_epoch)
         for probe in snapshot.controllers
     )
 
@@ -326,7 +328,7 @@ def _check_non_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             ProblemKind.CONTROLLER_MISSING,
             ProblemSubject(controller=node),
             Severity.AMBER if len(quorum.voters) == majority else Severity.NOTE,
-            effect=ProblemImpact(may_fail=max(0, _count_caught_up(snapshot, quorum) - majority)),
+            impact=ProblemImpact(may_fail=max(0, _count_caught_up(snapshot, quorum) - majority)),
             next=SuggestedAction.ADD_VOTER,
             reason="it is only an observer: add it, or stop it if it was retired",
             may_follow_from=_combined_node_keys(snapshot, node),
@@ -334,7 +336,7 @@ def _check_non_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def _replaced_voter_problem(
-    snapshot: ClusterSnapshot, voter: QuorumReplica, replacement: QuorumReplica, effect: ProblemImpact
+    snapshot: ClusterSnapshot, voter: QuorumReplica, replacement: QuorumReplica, impact: ProblemImpact
 ) -> Problem:
     """Return the problem for a voter whose node has returned with another disk, and is now only an observer."""
     return Problem(
@@ -343,7 +345,7 @@ def _replaced_voter_problem(
             controller=voter.id, directory_id=voter.directory_id, new_directory_id=replacement.directory_id
         ),
         Severity.AMBER,
-        effect=effect,
+        impact=impact,
         next=SuggestedAction.REPLACE_VOTER,
         reason=f"it no longer votes: its directory ID changed from {voter.directory_id} to {replacement.directory_id}",
         may_follow_from=_combined_node_keys(snapshot, voter.id),

@@ -121,10 +121,10 @@ def _with_flapping(
     minutes = max(1, ceil((flapping.drops[-1] - flapping.drops[0]) / 60))
     problem = Problem(
         kind=ProblemKind.BROKER_FLAPPING,
-        about=ProblemSubject(broker=broker),
+        subject=ProblemSubject(broker=broker),
         severity=Severity.AMBER,
         since=flapping.since,
-        effect=ProblemImpact(count=len(flapping.drops)),
+        impact=ProblemImpact(count=len(flapping.drops)),
         next=SuggestedAction.CHECK_BROKER,
         reason=f"left {len(flapping.drops)} times in {counted(minutes, 'minute')}; look for crashes, long GC pauses "
         "and network faults",
@@ -133,11 +133,11 @@ def _with_flapping(
     for other in found:
         # A voter with a new disk stays out of the quorum however stable its process becomes.
         is_symptom = other.kind in _SYMPTOMS and other.next not in _VOTER_CHANGES
-        is_own = is_symptom and broker in (other.about.broker, other.about.controller)
+        is_own = is_symptom and broker in (other.subject.broker, other.subject.controller)
         is_down = is_own and other.kind in DOWN_BROKER_KINDS.values()
         if is_own and other.severity is not Severity.RED and (is_recent or not is_down):
-            if other.effect.partitions > problem.effect.partitions:  # Collapsed lists show only the cause.
-                problem = replace(problem, effect=replace(other.effect, count=problem.effect.count))
+            if other.impact.partitions > problem.impact.partitions:  # Collapsed lists show only the cause.
+                problem = replace(problem, impact=replace(other.impact, count=problem.impact.count))
             yield replace(other, may_follow_from=(*other.may_follow_from, problem.key))
             continue
         if is_down:

@@ -91,7 +91,9 @@ class _BrokerStates:
         self._snapshot = snapshot
         self._without_listener = brokers_without_listener(snapshot.faults)
         self._never_reached = never_reached_brokers(snapshot.faults)
-        self._lost_peers = {each.about.broker: each.about.peers for each in problems if each.about.peers}
+        self._lost_peers = {
+            each.subject.broker: each.subject.peers for each in problems if each.subject.peers
+        }
         self._is_unknown = snapshot.authentication_fault is not None or snapshot.has_bootstrap_failed
         self._is_unreachable = snapshot.listener_fault is not None
         self._is_unanswered = snapshot.is_unanswered
@@ -166,21 +168,21 @@ def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:
     own = NodeHealth(NodeCondition.UNKNOWN) if broker is None else broker_health(snapshot, broker)
     if is_lagging and own.condition is NodeCondition.NOT_RESPONDING:
         return own
-    if is_lagging and probe is not None and probe.answers is False and _is_route_open(snapshot, probe):
+    if is_lagging and probe is not None and probe.responds is False and _is_route_open(snapshot, probe):
         return probed_voter_health(snapshot, probe)
     if replication.condition is NodeCondition.REPLACED:
         return replication
-    if own.condition is NodeCondition.MISSING and not (probe and probe.answers):
+    if own.condition is NodeCondition.MISSING and not (probe and probe.responds):
         return NodeHealth(NodeCondition.DOWN, own.since)
     return replication
 
 
 def probed_voter_health(snapshot: ClusterSnapshot, probe: ControllerProbe) -> NodeHealth:
     """Return the state of a voter from a direct query. A silent combined node has one state for both roles."""
-    if probe.answers and probe.is_replaced:
+    if probe.responds and probe.is_replaced:
         return NodeHealth(NodeCondition.REPLACED)
-    if probe.answers is not False:
-        return NodeHealth(NodeCondition.RESPONDING if probe.answers else NodeCondition.UNREACHABLE)
+    if probe.responds is not False:
+        return NodeHealth(NodeCondition.RESPONDING if probe.responds else NodeCondition.UNREACHABLE)
     broker = None if probe.id is None else snapshot.broker(probe.id)
     if broker and (health := broker_health(snapshot, broker)).condition is NodeCondition.NOT_RESPONDING:
         return health
@@ -195,7 +197,7 @@ def has_running_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:
     if broker.since is not None and snapshot.taken_at - broker.since <= 2 * MAX_VOTER_LAG_S:
         return False  # A voter that has just stopped still counts as caught up.
     if snapshot.has_no_controller:
-        return any(probe.id == broker.id and probe.answers for probe in snapshot.controllers)
+        return any(probe.id == broker.id and probe.responds for probe in snapshot.controllers)
     if snapshot.quorum is None or snapshot.controller is None or snapshot.is_unanswered:
         return False
     return any(voter.id == broker.id and has_current_log(snapshot, voter) for voter in snapshot.quorum.voters)
@@ -252,7 +254,7 @@ def is_zookeeper_suspected(snapshot: ClusterSnapshot) -> bool:
 
 def _is_route_open(snapshot: ClusterSnapshot, probe: ControllerProbe) -> bool:
     """Return whether another controller rules out that a firewall in front of all of them failed this query."""
-    return probe.is_confirmed_down or any(other.answers for other in snapshot.controllers)
+    return probe.is_confirmed_down or any(other.responds for other in snapshot.controllers)
 
 
 def _replication_health(snapshot: ClusterSnapshot, replica: QuorumReplica) -> NodeHealth:

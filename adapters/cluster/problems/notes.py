@@ -67,7 +67,7 @@ def check_single_replica_topics(
         yield _note(
             ProblemKind.ONE_COPY,
             ProblemSubject(place="*"),
-            effect=ProblemImpact(count=overflow),
+            impact=ProblemImpact(count=overflow),
             next=SuggestedAction.REASSIGN,
         )
 
@@ -181,6 +181,6 @@ def check_preferred_leaders(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         yield _note(
             ProblemKind.LEADERS_AWAY,
             ProblemSubject(),
-            effect=ProblemImpact(count=count),
+            impact=ProblemImpact(count=count),
             next=SuggestedAction.ELECT,
         )

@@ -80,28 +80,28 @@ def _topic_problem(
 
 
 def _build_problem(
-    about: ProblemSubject, deficits: DeficitCounts, since: float | None, failed_dirs: Mapping[int, str]
+    subject: ProblemSubject, deficits: DeficitCounts, since: float | None, failed_dirs: Mapping[int, str]
 ) -> Problem:
     """Return an offline, under min ISR or under-replicated problem, depending on the worst deficit.
 
     `failed_dirs` maps each broker with a failed log directory to that problem's key. It is a possible cause if
     the broker is out of sync in every deficit.
     """
-    effect = summarize_deficits(deficits)
-    if effect.offline:
+    impact = summarize_deficits(deficits)
+    if impact.offline:
         kind = ProblemKind.PARTITIONS_OFFLINE
     else:
-        kind = ProblemKind.UNDER_MIN_ISR if effect.refuse_writes else ProblemKind.UNDER_REPLICATED
+        kind = ProblemKind.UNDER_MIN_ISR if impact.refuse_writes else ProblemKind.UNDER_REPLICATED
     severity = Severity.AMBER if kind is ProblemKind.UNDER_REPLICATED else Severity.RED
     causes = [
         failed_dirs[broker] for broker in failed_dirs if all(broker in deficit.out for deficit in deficits)
     ]
     return Problem(
         kind,
-        about,
+        subject,
         severity,
         since,
-        effect,
+        impact,
         may_follow_from=(CLUSTER_UNREACHABLE_KEY, *causes),
     )
 

@@ -34,5 +34,5 @@ def check_stalled_reassignments(
     yield from stuck[:MAX_LISTED_TOPICS]
     if overflow := stuck[MAX_LISTED_TOPICS:]:
         since = min(problem.since or inf for problem in overflow)
-        effect = ProblemImpact(count=len(overflow))
-        yield Problem(ProblemKind.MOVE_STUCK, ProblemSubject(place="*"), Severity.AMBER, since, effect)
+        impact = ProblemImpact(count=len(overflow))
+        yield Problem(ProblemKind.MOVE_STUCK, ProblemSubject(place="*"), Severity.AMBER, since, impact)

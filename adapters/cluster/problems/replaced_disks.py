@@ -177,8 +177,8 @@ def _with_replacement(
         is_at_least=not replacement.is_dated,
     )
     consequences = {other.key: other for other in found if _is_consequence(other, snapshot, problem)}
-    offline = sum(other.effect.offline for other in consequences.values())
-    yield replace(problem, effect=replace(problem.effect, offline=offline))
+    offline = sum(other.impact.offline for other in consequences.values())
+    yield replace(problem, impact=replace(problem.impact, offline=offline))
     for other in found:
         is_linked = other.key in consequences
         yield replace(other, may_follow_from=(*other.may_follow_from, problem.key)) if is_linked else other
@@ -189,14 +189,14 @@ def _is_consequence(other: Problem, snapshot: ClusterSnapshot, disk: Problem) ->
 
     The controller either elects the empty replica, which is unclean, or leaves the partition offline.
     """
-    broker = disk.about.broker
+    broker = disk.subject.broker
     if other.kind is ProblemKind.BROKER_CATCHING_UP:
-        return other.about.broker == broker and other.severity is Severity.AMBER
-    if other.kind not in _LOSS_KINDS or not disk.effect.may_have_lost:
+        return other.subject.broker == broker and other.severity is Severity.AMBER
+    if other.kind not in _LOSS_KINDS or not disk.impact.may_have_lost:
         return False
-    if (topic := snapshot.topics.get(other.about.topic or "")) is None:
+    if (topic := snapshot.topics.get(other.subject.topic or "")) is None:
         return False
-    indexes = (index for index in other.about.partitions if index < topic.partition_count)
+    indexes = (index for index in other.subject.partitions if index < topic.partition_count)
     partitions = [partition_at(topic.table, index) for index in indexes]
     delay_s = (other.since or 0.0) - (disk.since or 0.0)
     if other.kind is ProblemKind.PARTITIONS_OFFLINE:

@@ -14,13 +14,13 @@ def with_config_age(
 ) -> tuple[list[Problem], float]:
     """Return the problems with the age of their configs in whole minutes or hours, and when that age next changes."""
     read_at = snapshot.configs_read_at
-    if read_at is None or not any(problem.effect.refuse_writes for problem in problems):
+    if read_at is None or not any(problem.impact.refuse_writes for problem in problems):
         return problems, inf
     step_s = 60 if now - read_at < 3600 else 3600
     age_s = max(0.0, now - read_at) // step_s * step_s
     dated = [
-        replace(problem, effect=replace(problem.effect, config_age_s=age_s))
-        if age_s and problem.effect.refuse_writes
+        replace(problem, impact=replace(problem.impact, config_age_s=age_s))
+        if age_s and problem.impact.refuse_writes
         else problem
         for problem in problems
     ]

@@ -29,13 +29,13 @@ def check_log_directories(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     for broker, directories in snapshot.sizes.directories.items():
         causes = down_broker_keys(snapshot.brokers, (broker,))
         for directory in directories if broker in relevant else ():
-            about = ProblemSubject(broker=broker, place=directory.path)
+            subject = ProblemSubject(broker=broker, place=directory.path)
             if directory.error:
                 yield Problem(
                     ProblemKind.LOG_DIRECTORY_FAILED,
-                    about,
+                    subject,
                     Severity.RED,
-                    effect=_failed_directory_effect(snapshot, broker),
+                    impact=_failed_directory_effect(snapshot, broker),
                     next=SuggestedAction.INVESTIGATE,
                     # Kafka reports a full disk like any other storage error.
                     reason=f"{directory.path}: {directory.error}; check its free space and the broker's log",
@@ -48,9 +48,9 @@ def check_log_directories(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                 severity = Severity.RED if used >= DISK_CRITICAL_RATIO else Severity.AMBER
                 yield Problem(
                     ProblemKind.DISK_FULL,
-                    about,
+                    subject,
                     severity,
-                    effect=ProblemImpact(used=round(used, 2), left_s=full_in_s),
+                    impact=ProblemImpact(used=round(used, 2), left_s=full_in_s),
                     next=SuggestedAction.FREE_SPACE,
                     may_follow_from=causes,
                 )

@@ -67,14 +67,14 @@ def _election_problems(elections: UncleanByTopic, limits: ProblemLimits) -> list
 
 def _topic_problem(topic: str, partitions: Mapping[int, UncleanElection]) -> Problem:
     """Return the problem for one topic's unclean elections."""
-    about = ProblemSubject(topic=topic, partitions=tuple(sorted(partitions)[:MAX_LISTED_PARTITIONS]))
-    return _build_problem(about, list(partitions.values()))
+    subject = ProblemSubject(topic=topic, partitions=tuple(sorted(partitions)[:MAX_LISTED_PARTITIONS]))
+    return _build_problem(subject, list(partitions.values()))
 
 
-def _build_problem(about: ProblemSubject, elections: Sequence[UncleanElection]) -> Problem:
+def _build_problem(subject: ProblemSubject, elections: Sequence[UncleanElection]) -> Problem:
     """Return one problem for these elections, dated from the latest so that dismissing one does not hide the next."""
     severity = Severity.RED if any(election.is_certain for election in elections) else Severity.AMBER
     since = max(election.seen_at for election in elections)
     return Problem(
-        ProblemKind.UNCLEAN_ELECTION, about, severity, since, ProblemImpact(may_have_lost=len(elections))
+        ProblemKind.UNCLEAN_ELECTION, subject, severity, since, ProblemImpact(may_have_lost=len(elections))
     )

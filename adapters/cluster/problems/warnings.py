@@ -37,7 +37,7 @@ def check_certificate_expiry(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             ProblemKind.CERTIFICATE_ENDS,
             ProblemSubject(place=key, shown_at=tuple(fault.where for fault in faults[:MAX_LISTED_ADDRESSES])),
             Severity.RED if any(fault.is_urgent for fault in faults) else Severity.AMBER,
-            effect=ProblemImpact(left_s=None if hours is None else hours * _HOUR_S, count=len(faults)),
+            impact=ProblemImpact(left_s=None if hours is None else hours * _HOUR_S, count=len(faults)),
             next=SuggestedAction.RENEW,
             reason=None if expiry_times else faults[0].reason,
         )
@@ -58,12 +58,12 @@ def check_leftover_throttles(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     count = sum(fault.what == THROTTLE for fault in snapshot.faults)
     # The warnings may predate a running reassignment, whose throttle must stay.
     if count and not snapshot.topics.health.moving:
-        effect = ProblemImpact(count=count)
+        impact = ProblemImpact(count=count)
         yield Problem(
             ProblemKind.THROTTLE_LEFT,
             ProblemSubject(),
             Severity.AMBER,
-            effect=effect,
+            impact=impact,
             next=SuggestedAction.CLEAR_THROTTLE,
             reason="recovering replicas catch up slowly",
         )

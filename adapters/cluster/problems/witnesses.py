@@ -48,7 +48,7 @@ def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[P
 
 
 def _is_isolated(broker: Broker, problems: Iterable[Problem]) -> bool:
-    return any(each.about.broker == broker.id and each.about.peers for each in problems)
+    return any(each.subject.broker == broker.id and each.subject.peers for each in problems)
 
 
 def _is_seen_by_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:

@@ -35,12 +35,12 @@ class Presence(NamedTuple):
         """Reconstruct the presence from which a detail was built."""
         if detail is None:
             return cls()
-        is_assumed = detail.seen is None and listed is not None and listed.state is None
+        is_assumed = detail.description is None and listed is not None and listed.state is None
         return cls(
             seen_at=None if is_assumed and detail.last_member_at == detail.read_at else detail.last_member_at,
             topics=detail.assigned_topics,
             steady_since=detail.steady_since,
-            member_hash=_hash_members(detail.seen),
+            member_hash=_hash_members(detail.description),
         )
 
     @property

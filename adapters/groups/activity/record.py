@@ -94,7 +94,7 @@ class GroupRecord:
         """Record a group's latest state, and add its history. `clock_offset_s` converts monotonic to wall time."""
         if self.loss and (detail.read_at or 0.0) - self.loss.at >= UNATTENDED_RETENTION_S:
             self.loss = None
-        if detail.parts is None:
+        if detail.partitions is None:
             return detail
         parts = yield from select_consumed(detail)
         time_lag_s = as_consumed(detail).behind_s
@@ -106,14 +106,14 @@ class GroupRecord:
             self.lasting = ()
             self.interruptions.resumptions = 0
             return replace(
-                detail, past=self.lags, activity=NO_ACTIVITY if activity == NO_ACTIVITY else activity
+                detail, lag_history=self.lags, activity=NO_ACTIVITY if activity == NO_ACTIVITY else activity
             )
         activity = yield from self._follow_stalls(detail, parts, activity)
         activity = yield from self._follow_speed(parts, activity)
         if (resumed_at := self.interruptions.trend_start + clock_offset_s) > -inf:
             is_recent = (detail.read_at or 0.0) - resumed_at < CHURN_STALL_TIMEOUT_S
             activity = activity._replace(resumed_at=resumed_at, is_settling=is_recent)
-        detail = replace(detail, past=self.lags, activity=activity)
+        detail = replace(detail, lag_history=self.lags, activity=activity)
         if time_lag_s is None or time_lag_s >= FAR_BEHIND_S:
             verdict = yield from judge(detail)
             if verdict.progress is GroupProgress.LOSING_GROUND:

@@ -40,9 +40,9 @@ class Unstarted:
         now: float,
     ) -> Steps[None]:
         """Record a sample. `keys` also has the empty partitions, which `detail.uncommitted` omits."""
-        is_described = detail.seen is not None and detail.seen.is_assigned
+        is_described = detail.description is not None and detail.description.is_assigned
         filled = set(detail.uncommitted)
-        owned, busy = yield from _find_owners((detail.parts or ()) if keys else ())
+        owned, busy = yield from _find_owners((detail.partitions or ()) if keys else ())
         before = self.ends
         waited = self.waiting
         checked = self.check_at
@@ -56,7 +56,7 @@ class Unstarted:
                 is_assigned = key in owned if is_described else was_assigned
                 end = ends.get(key, last_end)
                 has_grown = end is not None and last_end is not None and end > last_end
-                self.needs_members |= has_grown and detail.seen is None
+                self.needs_members |= has_grown and detail.description is None
                 if end is not None:
                     self.ends[key] = end, is_assigned
                 if is_assigned and key in filled and (key in waited or (has_grown and was_assigned)):

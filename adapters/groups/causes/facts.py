@@ -255,7 +255,7 @@ class GroupFacts:
     members: tuple[Member, ...] = ()
     rosters: tuple[Roster, ...] = ()
     """The membership history, oldest first, including the current members."""
-    parts: tuple[PartitionFacts, ...] = ()
+    partitions: tuple[PartitionFacts, ...] = ()
     """The partitions, sorted by topic and index."""
     broker_issues: tuple[BrokerIssue, ...] = ()
     is_awaited: bool = False

@@ -39,7 +39,7 @@ _CHURN_WINDOW_S: Final = 8.0
 
 def with_known_stalls(facts: GroupFacts, watched: GroupDetail | None) -> GroupFacts:
     """Return the facts with partitions marked as fully observed if `watched` shows them stalled at the same offset."""
-    seen = () if watched is None else watched.parts or ()
+    seen = () if watched is None else watched.partitions or ()
     stuck, blocked = (
         {((part.topic, part.index), part.committed) for part in seen if part.status is status}
         for status in (LagStatus.STALLED, LagStatus.OPEN_TRANSACTION)
@@ -51,7 +51,7 @@ def with_known_stalls(facts: GroupFacts, watched: GroupDetail | None) -> GroupFa
             return replace(part, held_s=inf)
         return replace(part, watched_s=inf) if position in stuck else part
 
-    return replace(facts, parts=tuple(map(observed, facts.parts))) if stuck or blocked else facts
+    return replace(facts, partitions=tuple(map(observed, facts.partitions))) if stuck or blocked else facts
 
 
 def is_inconclusive(facts: GroupFacts) -> bool:
@@ -68,13 +68,13 @@ def is_inconclusive(facts: GroupFacts) -> bool:
     if may_be_flapping(facts.rosters, facts.now) and not flapping_members(facts.rosters, facts.now):
         return True
     if not facts.members:
-        return uses_manual_assignment(facts) and _may_be_stalled(facts, facts.parts)
+        return uses_manual_assignment(facts) and _may_be_stalled(facts, facts.partitions)
     if not facts.knows_past and facts.watched_s < _CHURN_WINDOW_S:
         return True
     if facts.moving_since is not None:
         return facts.now - facts.moving_since < REBALANCE_S
     return (
-        any(may_end_soon(part, facts.now) for part in facts.parts)
+        any(may_end_soon(part, facts.now) for part in facts.partitions)
         or any(_may_be_stalled(facts, parts) for parts in partitions_by_member(facts))
         or any(_may_fall_behind(parts, facts.now) for parts in partitions_by_member(facts))
         or is_undecided(facts)

@@ -126,7 +126,7 @@ class GroupInspection:
             commits_without_members=group.type is GroupType.CLASSIC and not group.protocol,
             members=() if description is None else description.members,
             rosters=tuple(self._members.rosters),
-            parts=tuple(parts),
+            partitions=tuple(parts),
             broker_issues=tuple(state.issues),
             is_awaited=state.is_awaited,
             unknown={**self._unknown, **unknown},

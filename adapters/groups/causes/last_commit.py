@@ -23,7 +23,7 @@ def last_commit(facts: GroupFacts, topic: str | None, index: int | None) -> Last
     """Describe the given partition, or else the lagging one that has stood still for longest."""
     parts = (
         part
-        for part in facts.parts
+        for part in facts.partitions
         if part.moves
         and topic in (None, part.topic)
         and (part.index == index or (index is None and part.lag))

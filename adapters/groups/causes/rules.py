@@ -88,7 +88,7 @@ def find_broker_issues(facts: GroupFacts) -> Iterator[Finding]:
 
 def find_lost_records(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each partition where retention has deleted unread records or is about to."""
-    for part in facts.parts:
+    for part in facts.partitions:
         if part.committed is None or part.start is None:
             continue
         count = max(0, part.start - (part.position or 0))
@@ -135,7 +135,7 @@ def possible_losses(facts: GroupFacts) -> dict[PartitionFacts, Jump]:
     """Return the jumps over records that may have been deleted either before or after they were consumed."""
     if facts.standby_of is not None:  # MirrorMaker syncs offsets in irregular steps.
         return {}
-    jumps = ((part, _unexplained_jump(facts, part)) for part in facts.parts)
+    jumps = ((part, _unexplained_jump(facts, part)) for part in facts.partitions)
     unusual = ((part, jump) for part, jump in jumps if jump is not None and not jump.is_ordinary)
     return {part: jump for part, jump in unusual if not _skipped_records(facts, part)}
 
@@ -155,7 +155,7 @@ def _imminent_loss(part: PartitionFacts, written_at: float | None, now: float) -
 
 def find_offsets_beyond_end(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each partition whose committed offset is beyond its end offset."""
-    for part in facts.parts:
+    for part in facts.partitions:
         if part.committed is not None and part.end is not None and part.committed > part.end:
             evidence = BeyondEndEvidence(part.committed, part.end)
             yield _partition_finding(part, LagCause.BEYOND_END, evidence, offset=part.committed)
@@ -163,7 +163,7 @@ def find_offsets_beyond_end(facts: GroupFacts) -> Iterator[Finding]:
 
 def find_open_transactions(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each partition that a long-running open transaction blocks."""
-    for part in facts.parts:
+    for part in facts.partitions:
         transaction = part.transaction
         if transaction is None or transaction.since is None or may_end_soon(part, facts.now):
             continue
@@ -191,7 +191,7 @@ def find_member_churn(facts: GroupFacts) -> Iterator[Finding]:
     possible cause. If commits continue elsewhere, a partition that never gets one is named instead.
     """
     for identity, times in flapping_members(facts.rosters, facts.now).items():
-        unread = [part for part in facts.parts if part.stalled_since(facts.now) is not None]
+        unread = [part for part in facts.partitions if part.stalled_since(facts.now) is not None]
         stalled = [part for part in unread if (part.stalled_since(facts.now) or 0) <= times[0]]
         evidence = MemberChurnEvidence(
             identity,
@@ -218,10 +218,10 @@ def find_member_churn(facts: GroupFacts) -> Iterator[Finding]:
 
 def _uncommitted_partitions(facts: GroupFacts) -> tuple[TopicPartition, ...]:
     """Return the partitions with records but no committed offset, in topics on which the group does commit."""
-    topics = {part.topic for part in facts.parts if part.committed is not None}
+    topics = {part.topic for part in facts.partitions if part.committed is not None}
     assigned = (
         part.key
-        for part in facts.parts
+        for part in facts.partitions
         if part.committed is None and not part.is_read_up and (part.end or 0) > (part.start or 0)
     )
     return tuple(sorted(key for key in (*assigned, *facts.unclaimed) if key[0] in topics))
@@ -233,7 +233,7 @@ def find_long_rebalance(facts: GroupFacts) -> Iterator[Finding]:
         return
     lasted_s = facts.now - facts.moving_since
     if lasted_s >= REBALANCE_S:
-        committed_at = max((part.moves[-1].at for part in facts.parts if part.moves), default=None)
+        committed_at = max((part.moves[-1].at for part in facts.partitions if part.moves), default=None)
         evidence = RebalanceEvidence(facts.state or "", lasted_s, len(facts.members), committed_at)
         yield Finding(LagCause.REBALANCING, evidence, since=facts.moving_since)
 
@@ -243,7 +243,7 @@ def find_empty_group(facts: GroupFacts) -> Iterator[Finding]:
 
     Consumers that assign partitions manually are not members, and count as present as long as they commit.
     """
-    unread = [part for part in facts.parts if part.stalled_since(facts.now) is not None]
+    unread = [part for part in facts.partitions if part.stalled_since(facts.now) is not None]
     is_flapping = flapping_members(facts.rosters, facts.now) or may_be_flapping(facts.rosters, facts.now)
     if not facts.is_empty or not unread or is_flapping:
         return
@@ -267,7 +267,7 @@ def find_unassigned_topics(facts: GroupFacts) -> Iterator[Finding]:
     if not facts.members or not is_settled or any(member.assigned is None for member in facts.members):
         return
     by_topic: defaultdict[str, list[PartitionFacts]] = defaultdict(list)
-    for part in facts.parts:
+    for part in facts.partitions:
         if part.owner is None and exceeds_stall_timeout(part, facts.now):
             by_topic[part.topic].append(part)
     for topic, parts in by_topic.items():

@@ -62,7 +62,11 @@ def uses_manual_assignment(facts: GroupFacts) -> bool:
     """Return whether a consumer commits for the group without joining it, and so assigns partitions manually."""
     gone_at = last_member_left_at(facts)
     read_at = max(
-        (part.moved_at for part in facts.parts if part.moves and part.stalled_since(facts.now) is not None),
+        (
+            part.moved_at
+            for part in facts.partitions
+            if part.moves and part.stalled_since(facts.now) is not None
+        ),
         default=None,
     )
     return facts.commits_without_members or (
@@ -76,7 +80,7 @@ def partitions_by_member(facts: GroupFacts) -> Iterable[list[PartitionFacts]]:
     """
     by_owner: dict[str, list[PartitionFacts]] = {}
     has_assignments = all(member.assigned is not None for member in facts.members)
-    for part in facts.parts:
+    for part in facts.partitions:
         if part.owner is not None or not has_assignments:
             by_owner.setdefault("" if part.owner is None else part.owner.id, []).append(part)
     return by_owner.values()
@@ -96,7 +100,7 @@ def is_busy_elsewhere(parts: Sequence[PartitionFacts], stalled: Sequence[Partiti
 def is_off_by_one(facts: GroupFacts) -> bool:
     """Return whether the group seems to commit the offset of its last processed record instead of the next one."""
     short = 0
-    for part in facts.parts:
+    for part in facts.partitions:
         if part.committed is None or not part.end:
             continue
         if part.committed == part.end:
@@ -119,7 +123,7 @@ def rests_off_by_one(facts: GroupFacts) -> bool:
         _is_on_last_record(part)
         and _unread_since(part) <= part.moved_at <= facts.now - NORMAL_TIME_LAG_S
         and (has_paused(part, facts.now) or exceeds_stall_timeout(part, facts.now))
-        for part in facts.parts
+        for part in facts.partitions
     )
     return resting >= MIN_OFF_BY_ONE_PARTITIONS and is_off_by_one(facts)
 
@@ -157,7 +161,7 @@ def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionF
 
 def _stuck_without_members(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionFacts, ...]]:
     """Find the stalls of members that hung or crashed until they left, and of a consumer that never joins."""
-    parts = facts.parts
+    parts = facts.partitions
     now = facts.now
     if uses_manual_assignment(facts):
         stalled = [part for part in parts if is_stalled(part, now)]

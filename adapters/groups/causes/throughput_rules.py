@@ -84,7 +84,7 @@ def _slow_members(facts: GroupFacts) -> list[SlowMember]:
         return []
     found = []
     stuck_parts = stuck_partitions(facts)
-    without_members = [list(facts.parts)] if uses_manual_assignment(facts) else []
+    without_members = [list(facts.partitions)] if uses_manual_assignment(facts) else []
     for parts in partitions_by_member(facts) if facts.members else without_members:
         active = [part for part in parts if part.transaction is None and written_per_s(part) > 0]
         if any(part in stuck_parts for part in parts) or all(
@@ -110,7 +110,7 @@ def _uniformly_slow_members(facts: GroupFacts) -> list[SlowMember]:
 def _load_by_topic(facts: GroupFacts) -> Mapping[str, TopicLoad]:
     """Return the partition count, produce rate and lag of each of the group's topics."""
     by_topic: defaultdict[str, list[PartitionFacts]] = defaultdict(list)
-    for part in facts.parts:
+    for part in facts.partitions:
         by_topic[part.topic].append(part)
     return {
         topic: TopicLoad(len(parts), sum(map(written_per_s, parts)), sum(part.lag for part in parts))
@@ -157,7 +157,7 @@ def _would_more_members_help(facts: GroupFacts, behind: Sequence[SlowMember]) ->
 
 def _active_partitions(facts: GroupFacts) -> list[PartitionFacts]:
     """Return the group's partitions that receive writes."""
-    return [part for part in facts.parts if written_per_s(part) > 0]
+    return [part for part in facts.partitions if written_per_s(part) > 0]
 
 
 def _slow_members_finding(facts: GroupFacts, behind: Sequence[SlowMember], cause: LagCause) -> Finding:

@@ -21,7 +21,7 @@ The other groups are polled in rotation.
 
 def select_groups(groups: GroupsSnapshot, problems: ProblemsSnapshot) -> GroupInterest:
     """Select the groups to poll in detail, within the limits: first those with problems, then those with members."""
-    unhealthy = {problem.about.group for problem in problems.problems if problem.affects_health}
+    unhealthy = {problem.subject.group for problem in problems.problems if problem.affects_health}
 
     def priority(group: GroupListing) -> tuple[bool, bool]:
         """Return a sort key that puts unhealthy groups first and empty groups last."""
@@ -31,7 +31,7 @@ def select_groups(groups: GroupsSnapshot, problems: ProblemsSnapshot) -> GroupIn
     remaining = MAX_PARTITIONS
     for group in sorted(groups.listed, key=priority):
         detail = groups.details.get(group.name)
-        size = len((detail and detail.parts) or ())
+        size = len((detail and detail.partitions) or ())
         if size <= remaining:
             names.append(group.name)
             remaining -= size
@@ -42,7 +42,7 @@ def select_groups(groups: GroupsSnapshot, problems: ProblemsSnapshot) -> GroupIn
 
 def recorded_topic_consumers(topic: str, groups: GroupsSnapshot) -> TopicConsumers:
     """Find the groups that consume a topic, using the recorded group details instead of querying coordinators."""
-    loaded = [detail for detail in groups.details.values() if detail.parts is not None]
+    loaded = [detail for detail in groups.details.values() if detail.partitions is not None]
     names = frozenset(detail.name for detail in loaded if _consumes_topic(detail, topic))
     total = len(groups.listed)
     return TopicConsumers(
@@ -52,4 +52,4 @@ def recorded_topic_consumers(topic: str, groups: GroupsSnapshot) -> TopicConsume
 
 def _consumes_topic(detail: GroupDetail, topic: str) -> bool:
     """Return whether the group has a partition of `topic`."""
-    return any(part.topic == topic for part in detail.parts or ())
+    return any(part.topic == topic for part in detail.partitions or ())

@@ -44,7 +44,7 @@ class GroupPacer:
         self.is_behind = False
         for old in sorted(waiting, key=lambda detail: detail.read_at or 0.0):
             if self._credit > 0:
-                self._credit -= 1 + len(details[old.name].parts or ())
+                self._credit -= 1 + len(details[old.name].partitions or ())
             else:
                 self._written[old.name] = old
                 self.is_behind = True
@@ -53,6 +53,6 @@ class GroupPacer:
 
 def _group_state_key(detail: GroupDetail) -> tuple[object, ...]:
     """Return the fields of a group whose change bypasses the rate limit."""
-    description = detail.seen
+    description = detail.description
     members = None if description is None else (description.state, len(description.members))
     return detail.status, detail.reason, detail.lag is None, members

@@ -23,14 +23,14 @@ KeyAt = Callable[[TopicPartition, float], bytes | None]
 
 def recorded_facts(group: GroupDetail, snapshot: ClusterSnapshot, now: float, key_at: KeyAt) -> GroupFacts:
     """Return what the recording shows about a group. It has no commit log, so only a stall has a history."""
-    parts = tuple(_partition_facts(part, now, key_at) for part in group.parts or ())
+    parts = tuple(_partition_facts(part, now, key_at) for part in group.partitions or ())
     return GroupFacts(
         group.name,
         now,
         watched_s=inf,
-        state=None if group.seen is None else group.seen.state,
-        members=() if group.seen is None else group.seen.members,
-        parts=parts,
+        state=None if group.description is None else group.description.state,
+        members=() if group.description is None else group.description.members,
+        partitions=parts,
         broker_issues=tuple(leaderless_issues(snapshot, [part.key for part in parts])),
     )
 
@@ -39,10 +39,10 @@ def _commits(part: GroupPartition, moved_at: float) -> tuple[OffsetMove, ...]:
     """Return the last commit, and before a stall the commits that the recorded pause and produce rate imply."""
     if part.committed is None:
         return ()
-    if part.stall is None or part.stall.paused_s is None or part.pace is None:
+    if part.stall is None or part.stall.paused_s is None or part.throughput is None:
         return (OffsetMove(moved_at, part.committed),)
     pause_s = part.stall.paused_s
-    step = max(1, round(part.pace.written * pause_s))
+    step = max(1, round(part.throughput.written * pause_s))
     earlier = reversed(range(MIN_COMMITS))
     return tuple(OffsetMove(moved_at - back * pause_s, part.committed - back * step) for back in earlier)
 

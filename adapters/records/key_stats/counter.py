@@ -47,7 +47,7 @@ class KeyCounter:
         return self._counts.values()
 
     def add(self, records: Iterable[Record], sample_range: int = 0) -> None:
-        """Count the keys of these records. `sample_range` identifies the part of their partition that they come from."""
+        """Count the keys of these records. `sample_range` identifies the part of the partition that holds them."""
         for record in records:
             if record.key is None:
                 continue

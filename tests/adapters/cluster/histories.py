@@ -48,7 +48,9 @@ def history(seed: int, batches: int = 60) -> Iterator[list[ClusterEvent]]:
     yield [
         ClusterIdentified(Stamp(SourceName.POLL, now), "made-up", Mode.KRAFT, "4.4-IV2"),
         BrokersChanged(Stamp(SourceName.POLL, now), tuple(map(broker, (1, 2, 3)))),
-        ControllersProbed(Stamp(SourceName.POLL, now), (ControllerProbe(101, "c:1", answers=True, epoch=7),)),
+        ControllersProbed(
+            Stamp(SourceName.POLL, now), (ControllerProbe(101, "c:1", responds=True, epoch=7),)
+        ),
         TopicsReplaced(Stamp(SourceName.POLL, now), tuple(map(state, NAMES)), is_complete=True),
     ]
     for _ in range(batches):

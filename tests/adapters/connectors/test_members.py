@@ -44,10 +44,10 @@ async def test_tasks_of_a_departed_connect_worker_become_unassigned() -> None:
     pool.broker.responses |= connect_group("one:8083")
     lost, paused = await members.mark_departed_workers(FOUND)
     assert [task.state for task in lost.tasks] == ["RUNNING", "UNASSIGNED"]
-    assert (lost.gone, lost.has_failed, lost.can_restart) == (("two:8083",), True, False)
+    assert (lost.departed_workers, lost.has_failed, lost.can_restart) == (("two:8083",), True, False)
     assert paused is FOUND[1]
     pool.broker.responses |= connect_group(state="PreparingRebalance")
-    assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
+    assert (await members.mark_departed_workers(FOUND))[0].departed_workers == ("two:8083",)
     assert pool.requested_apis == [ApiKey.LIST_GROUPS, *[ApiKey.DESCRIBE_GROUPS] * 3]
 
 
@@ -57,7 +57,7 @@ async def test_departed_connect_workers_are_detected_only_after_the_broker_list_
     pool.broker.responses |= connect_group("one:8083")
     members = ConnectMembers(cast(Any, pool), lambda: snapshots.pop(0))
     assert await members.mark_departed_workers(FOUND) == FOUND
-    assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
+    assert (await members.mark_departed_workers(FOUND))[0].departed_workers == ("two:8083",)
 
 
 async def test_connector_states_are_unchanged_if_the_group_of_the_connect_workers_is_not_found() -> None:

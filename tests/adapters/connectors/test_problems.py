@@ -34,7 +34,7 @@ def task(number: int, state: str = "RUNNING", since: float | None = 500.0) -> Co
 def problem(
     state: str, *tasks: ConnectorTask, gone: tuple[str, ...] = (), since: float | None = 500.0
 ) -> Problem:
-    connector = Connector("files", "sink", state, "w:8083", tasks, gone=gone, since=since)
+    connector = Connector("files", "sink", state, "w:8083", tasks, departed_workers=gone, since=since)
     (found,) = connector_problems(ConnectorsSnapshot((connector,)), NOW)
     return found
 
@@ -42,7 +42,7 @@ def problem(
 def test_task_failure_is_critical_if_no_other_task_of_the_connector_is_running() -> None:
     found = problem("RUNNING", task(0, "FAILED", 700.0))
     assert (found.key, found.severity, found.since) == ("task-failed:files", Severity.RED, 700.0)
-    assert (found.effect, found.next) == (ProblemImpact(tasks=1, tasks_running=0), SuggestedAction.RESTART)
+    assert (found.impact, found.next) == (ProblemImpact(tasks=1, tasks_running=0), SuggestedAction.RESTART)
     assert found.reason == "no JSON in the record (DataException)"
 
 
@@ -54,7 +54,7 @@ def test_task_failure_is_a_warning_if_another_task_of_the_connector_is_running()
 
 def test_a_failed_connector_without_tasks_is_critical() -> None:
     found = problem("FAILED")
-    assert (found.kind, found.severity, found.effect) == (
+    assert (found.kind, found.severity, found.impact) == (
         ProblemKind.CONNECTOR_FAILED,
         Severity.RED,
         ProblemImpact(),
@@ -65,9 +65,9 @@ def test_a_failed_connector_without_tasks_is_critical() -> None:
 def test_connector_of_a_departed_worker_becomes_critical_if_it_stays_unassigned(
     since: float, severity: Severity
 ) -> None:
-    found = problem("UNASSIGNED", task(0, "UNASSIGNED", since), gone=("w:8083",), since=since)
+    found = problem("UNASSIGNED", task(0, "UNASSIGNED", since), departed_workers=("w:8083",), since=since)
     assert (found.kind, found.severity, found.since) == (ProblemKind.TASK_FAILED, severity, since)
-    assert (found.next, found.effect.tasks_running) == (
+    assert (found.next, found.impact.tasks_running) == (
         SuggestedAction.WAIT if severity is Severity.AMBER else SuggestedAction.START,
         0,
     )
@@ -75,7 +75,7 @@ def test_connector_of_a_departed_worker_becomes_critical_if_it_stays_unassigned(
 
 
 def test_unassigned_connector_turns_critical_after_the_grace_period_even_without_a_new_poll() -> None:
-    lost = Connector("files", "sink", "UNASSIGNED", "w:8083", gone=("w:8083",), since=NOW)
+    lost = Connector("files", "sink", "UNASSIGNED", "w:8083", departed_workers=("w:8083",), since=NOW)
     watch = ProblemDetector()
     view = ConnectorsSnapshot((lost,))
     snapshot = ClusterSnapshot()
@@ -108,4 +108,4 @@ def test_connector_states_are_unknown_while_the_workers_are_unreachable() -> Non
 
 
 def test_time_for_which_a_connector_was_paused_does_not_count_towards_a_lost_worker() -> None:
-    assert problem("PAUSED", task(0, "UNASSIGNED", 990.0), gone=("w:8083",)).since == 990.0
+    assert problem("PAUSED", task(0, "UNASSIGNED", 990.0), departed_workers=("w:8083",)).since == 990.0

@@ -74,5 +74,5 @@ async def test_inspecting_a_large_group_yields_to_the_event_loop(profiler: LoopS
         inspection = GroupInspection(cluster, lambda: cluster.snapshot, NAME, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
     facts = await inspection.poll()
     with profiler.left_out():
-        assert sum(part.lag for part in facts.parts) == PARTITIONS * (END - COMMITTED)
+        assert sum(part.lag for part in facts.partitions) == PARTITIONS * (END - COMMITTED)
     assert await profiler.most() < MOST_CALLS, profiler.where

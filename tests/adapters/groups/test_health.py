@@ -231,5 +231,5 @@ def test_group_never_seen_with_members_gets_an_informational_note_after_five_min
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 60)), lambda at: ())
     observed = [(at, problems[0]) for at, problems in group.watch(4_000.0) if problems]
     assert 360 <= observed[0][0] <= 400
-    assert max(at for at, one in observed if one.effect.behind_s) == pytest.approx(3_660, abs=40)
+    assert max(at for at, one in observed if one.impact.behind_s) == pytest.approx(3_660, abs=40)
     assert {(one.kind, one.severity) for _, one in observed} == {(ProblemKind.GROUP_BEHIND, Severity.NOTE)}

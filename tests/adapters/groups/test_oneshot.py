@@ -151,7 +151,7 @@ async def test_details_wait_for_a_coordinator_that_has_started_to_load(finishes:
     details = await reader.details_patiently(
         [GroupListing("billing", owner, GroupType.CLASSIC, "consumer", "Empty")]
     )
-    assert (details["billing"].seen is not None, [*reader.unread]) == (
+    assert (details["billing"].description is not None, [*reader.unread]) == (
         finishes,
         [] if finishes else ["billing"],
     )

@@ -216,7 +216,9 @@ async def test_stalled_off_screen_group_is_described_only_if_it_has_members(
     ]
     coordinator.responses[LIST] = lambda request: NO_TAGS + response(LIST, 5, {"groups": groups})
     async with watching(coordinator) as watch:
-        await until(lambda: "read" in watch.view.details and watch.view.details["read"].seen is not None)
+        await until(
+            lambda: "read" in watch.view.details and watch.view.details["read"].description is not None
+        )
         await until(lambda: watch.view.details["read"].behind_s is not None)
         assert set(coordinator.described) == {"read"}
         groups.append({**groups[0], "group_id": "new"})
@@ -356,7 +358,7 @@ async def test_background_poll_describes_a_stable_group_only_if_it_has_no_commit
         watch.set_interest(GroupInterest(has_list=True))
         await until(lambda: watch.view.is_listed)
         await watch._poll_background_groups(1, list(watch.view.listed), watch.rounds)
-        assert watch.view.details["new"].parts is not None
+        assert watch.view.details["new"].partitions is not None
         assert coordinator.described["committed"] == 0
 
 

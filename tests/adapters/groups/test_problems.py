@@ -38,7 +38,7 @@ def kinds(
 def test_stuck_group_problem_states_the_total_lag_and_when_the_stall_began() -> None:
     (problem,) = found(detail("reports", part(0), part(1, LagStatus.OK, lag=3, stall=None, behind_s=1.0)))
     assert (problem.key, problem.severity, problem.since) == ("group-stuck:reports", Severity.RED, NOW - 600)
-    assert problem.effect == ProblemImpact(records=103, growth=4.0)
+    assert problem.impact == ProblemImpact(records=103, growth=4.0)
 
 
 def test_stall_start_is_the_time_of_the_oldest_unread_record_if_no_commit_was_observed() -> None:
@@ -123,7 +123,7 @@ def test_overall_group_health_is_unknown_if_any_group_is_unreadable_or_stale() -
     assert not is_known(view(healthy, hidden))
     assert not is_known(view(healthy, stale_coordinators=frozenset({1})))
     assert not is_known(
-        view(healthy, replace(healthy, name="late", parts=(part(status=None),)), watched_s=5.0)
+        view(healthy, replace(healthy, name="late", partitions=(part(status=None),)), watched_s=5.0)
     )
     seen = ProblemDetector().check(cluster(), view(hidden, replace(hidden, name="too")), now=NOW)
     assert seen.not_known.count("groups") == 1

@@ -76,7 +76,7 @@ def test_slow_group_that_stops_committing_never_looks_recovered(monkeypatch, see
     group = WatchedGroup(monkeypatch, lambda at: end_at(min(at, 600) / 4), members)
     for at, problems in group.watch(1_800):
         assert at < 450 or len(problems) == 1, at
-        if problems and (problems[0].kind, problems[0].effect.members) == (ProblemKind.GROUP_BEHIND, 0):
+        if problems and (problems[0].kind, problems[0].impact.members) == (ProblemKind.GROUP_BEHIND, 0):
             break
 
 

@@ -93,7 +93,7 @@ async def test_total_group_lag_is_unknown_if_describe_is_denied_on_one_of_its_to
     assert (detail.is_partial, detail.lag, detail.behind_s, detail.status) == (True, None, None, None)
     assert detail.reason is not None
     assert "needs Describe on " in detail.reason
-    known = [(part.topic, part.committed, part.lag, part.is_hidden) for part in detail.parts or ()]
+    known = [(part.topic, part.committed, part.lag, part.is_hidden) for part in detail.partitions or ()]
     assert known[:1] == [("orders", 5, 0, False)]
     if kind is GroupType.CLASSIC:
         assert known[1:] == [("secret", None, None, True)]
@@ -103,7 +103,7 @@ async def test_group_without_commits_is_not_mistaken_for_a_group_with_topics_hid
     of_nothing = await Coordinator(GroupType.CLASSIC, set(), visible={OFFSETS}).detail()
     assert (of_nothing.is_partial, of_nothing.reason, of_nothing.lag) == (False, None, None)
     new = await Coordinator(GroupType.CLASSIC, set(), {"orders"}, {"orders"}).detail()
-    assert (new.is_partial, [part.is_hidden for part in new.parts or ()]) == (False, [False])
+    assert (new.is_partial, [part.is_hidden for part in new.partitions or ()]) == (False, [False])
 
 
 async def test_reading_a_classic_group_sends_only_describe_groups_and_offset_fetch() -> None:

@@ -40,11 +40,11 @@ def test_partition_that_caught_up_has_a_negative_lag_trend() -> None:
 
 
 def test_consume_and_produce_rates_are_known_after_50_seconds_of_samples_but_not_after_10() -> None:
-    assert shown((0, 0, 100), (10, 50, 200)).pace is None
-    assert shown((0, 0, 100), (50, 100, 600)).pace == GroupThroughput(2.0, 10.0)
-    assert shown((0, 0, 100), (50, 600, 600)).pace == GroupThroughput(12.0, 10.0)
-    assert shown((0, 600, 600), (50, 600, 600)).pace is NO_THROUGHPUT
-    assert shown((0, 100, 600), (50, 50, 600)).pace is None
+    assert shown((0, 0, 100), (10, 50, 200)).throughput is None
+    assert shown((0, 0, 100), (50, 100, 600)).throughput == GroupThroughput(2.0, 10.0)
+    assert shown((0, 0, 100), (50, 600, 600)).throughput == GroupThroughput(12.0, 10.0)
+    assert shown((0, 600, 600), (50, 600, 600)).throughput is NO_THROUGHPUT
+    assert shown((0, 100, 600), (50, 50, 600)).throughput is None
 
 
 def test_lag_and_lag_trend_are_zero_if_only_a_transaction_marker_is_unread() -> None:

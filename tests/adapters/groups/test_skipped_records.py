@@ -15,7 +15,7 @@ from tests.adapters.groups.watched_group import WatchedGroup, end_at
 
 def losses(group: WatchedGroup, until: float) -> dict[float, int | None]:
     return {
-        at: each.effect.lost
+        at: each.impact.lost
         for at, problems in group.watch(until)
         for each in problems
         if each.kind is ProblemKind.GROUP_LOSING_RECORDS

@@ -145,7 +145,7 @@ def test_group_without_membership_gets_no_warning_unless_a_consumer_is_too_slow(
 
 def test_empty_group_gets_separate_problems_for_its_lag_and_its_lost_records() -> None:
     problems = ProblemDetector().check(ClusterSnapshot(), view(empty(DAY_S, lost=50_000)), now=NOW)
-    assert [(one.key, one.effect.lost) for one in problems.counted_problems] == [
+    assert [(one.key, one.impact.lost) for one in problems.counted_problems] == [
         ("group-losing-records:g", 50_000),
         ("group-behind:g", None),
     ]

@@ -68,7 +68,7 @@ def test_group_details_show_lag_and_owner_per_partition() -> None:
     assert keys == {("orders", 0), ("orders", 1), ("orders", 2)}
     store_end_offsets(book, "g", {("orders", 0): (9, 1.0), ("orders", 1): (9, 1.0), ("orders", 2): (3, 1.0)})
     detail = book.view.details["g"]
-    assert [(p.index, p.committed, p.lag, p.member) for p in detail.parts or ()] == [
+    assert [(p.index, p.committed, p.lag, p.member) for p in detail.partitions or ()] == [
         (0, 5, 4, ours),
         (1, 7, 2, None),
         (2, None, None, ours),
@@ -81,7 +81,7 @@ def test_lag_is_unknown_if_the_committed_offset_is_beyond_the_log_end() -> None:
     store_group(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
     store_end_offsets(book, "g", {("t", 0): (9, 1.0), ("t", 1): (3, 1.0)})
     detail = book.view.details["g"]
-    assert [(p.committed, p.end, p.lag, p.trend, p.status) for p in detail.parts or ()] == [
+    assert [(p.committed, p.end, p.lag, p.trend, p.status) for p in detail.partitions or ()] == [
         (5, 9, 4, None, None),
         (10, 3, None, None, LagStatus.BEYOND_END),
     ]
@@ -101,7 +101,7 @@ def test_share_group_lag_comes_from_the_coordinator() -> None:
     book = GroupStore()
     store_group(book, "g", None, {("t", 0): Committed(5, reported_lag=3)})
     store_end_offsets(book, "g", {("t", 0): (10, 1.0)})
-    (part,) = book.view.details["g"].parts or ()
+    (part,) = book.view.details["g"].partitions or ()
     assert (part.committed, part.end, part.lag) == (5, 10, 3)
 
 
@@ -166,7 +166,7 @@ def test_lag_of_an_off_screen_group_is_published_once_end_offsets_arrive() -> No
     for at in (0.0, 60.0):
         store_end_offsets(book, "a", {("t", 0): (10, at)})
     detail = book.view.details["a"]
-    assert (detail.lag, detail.status, [lag for _, lag in detail.past]) == (5, LagStatus.STOPPED, [5])
+    assert (detail.lag, detail.status, [lag for _, lag in detail.lag_history]) == (5, LagStatus.STOPPED, [5])
 
 
 def test_ten_minutes_of_lag_history_are_kept_for_off_screen_groups(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -177,7 +177,7 @@ def test_ten_minutes_of_lag_history_are_kept_for_off_screen_groups(monkeypatch: 
         monkeypatch.setattr(time, "time", lambda at=now + 60 * minute: at)
         book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, time.time(), shows=False)
         store_end_offsets(book, "a", {("t", 0): (10 + minute, 60.0 * minute)})
-    assert [lag for _, lag in book.view.details["a"].past] == list(range(10, 20))
+    assert [lag for _, lag in book.view.details["a"].lag_history] == list(range(10, 20))
 
 
 def test_first_unread_record_is_fetched_once_during_a_consumer_stall() -> None:
@@ -191,7 +191,7 @@ def test_first_unread_record_is_fetched_once_during_a_consumer_stall() -> None:
     take_records(book, ["g"], {place: FirstRecord(5, written_ms, 10)})
     detail = book.view.details["g"]
     assert detail.behind_s == pytest.approx(90, abs=2)
-    assert [part.behind_s for part in detail.parts or ()] == [detail.behind_s, 0.0]
+    assert [part.behind_s for part in detail.partitions or ()] == [detail.behind_s, 0.0]
     store_end_offsets(book, "g", {("t", 0): (12, now), ("t", 1): (10, now)})
     assert offsets_to_fetch(book, ["g"]) == set()
 
@@ -300,7 +300,7 @@ def test_background_poll_does_not_overwrite_the_details_of_an_on_screen_group() 
     store_group(book, "g", ours, {("t", 0): Committed(5)})
     book.take_groups({"g": GroupReport(None, {("t", 0): Committed(4)})}, 2.0, shows=False)
     store_end_offsets(book, "g", {("t", 0): (10, 1.0)})
-    assert (book.view.details["g"].seen, book.view.details["g"].lag) == (ours, 5)
+    assert (book.view.details["g"].description, book.view.details["g"].lag) == (ours, 5)
 
 
 def test_time_lag_includes_the_time_that_the_host_was_asleep(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -349,7 +349,7 @@ async def test_group_store_publishes_a_burst_of_updates_in_a_few_batches() -> No
         seen.append(book.view.revision)
 
     await asyncio.gather(*(book.write(poll(number)) for number in range(1, 21)))
-    (part,) = book.view.details["g"].parts or ()
+    (part,) = book.view.details["g"].partitions or ()
     assert part.committed == 20
     assert 3 <= len(set(seen)) <= 6
 
@@ -368,7 +368,7 @@ async def test_group_store_accepts_updates_after_a_queued_update_is_cancelled() 
     second.cancel()
     await asyncio.wait((first, second))
     await book.write(poll(3))
-    assert [part.committed for part in book.view.details["g"].parts or ()] == [3]
+    assert [part.committed for part in book.view.details["g"].partitions or ()] == [3]
 
 
 @pytest.mark.parametrize(("first_record", "lost"), [(6, 0), (5, 1)], ids=["marker", "record"])

@@ -260,7 +260,7 @@ def test_console_names_swapped_addresses_until_they_are_corrected(cluster: Proxi
         state = cluster.states[-1]
         for problem in state.problems.counted_problems:
             ((impact,),) = impact_lines(problem, state.snapshot, TimeFormatter(), 80)
-            assert f"broker {problem.about.broker}'s partitions fail" in impact.text
+            assert f"broker {problem.subject.broker}'s partitions fail" in impact.text
         cluster.routes.clear()
         cluster.disconnect(2)
         cluster.disconnect(3)

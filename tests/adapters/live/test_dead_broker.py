@@ -152,4 +152,4 @@ def test_dropped_tunnel_blames_no_broker(monkeypatch: pytest.MonkeyPatch, broker
         await asyncio.sleep(10)
 
     cluster.watch(scenario)
-    assert not [each for state in cluster.states for each in state.problems.problems if each.about.broker]
+    assert not [each for state in cluster.states for each in state.problems.problems if each.subject.broker]

@@ -278,11 +278,11 @@ def test_unregistered_broker_is_dropped_from_the_broker_list_only_if_it_has_no_r
     one = build_table([partition(0, replicas=(1, 2), isr=(1, 2))])
     reducer.apply(
         [
-            BrokersChanged(stamp(), [broker(1), broker(2), broker(3, BrokerState.MISSING)], is_whole=True),
+            BrokersChanged(stamp(), [broker(1), broker(2), broker(3, BrokerState.MISSING)], is_complete=True),
             TopicsReplaced(stamp(), [state("a", one)], is_complete=True),
         ]
     )
-    after = reducer.apply([BrokersChanged(stamp(200), [broker(1)], is_whole=True)])
+    after = reducer.apply([BrokersChanged(stamp(200), [broker(1)], is_complete=True)])
     assert [(b.id, b.state) for b in after.brokers] == [(1, BrokerState.UP), (2, BrokerState.MISSING)]
 
 
@@ -329,7 +329,7 @@ def test_brokers_are_still_shown_as_up_if_they_reject_the_credentials(kind: Fail
     reducer = loaded("a")
     reducer.apply([SourceState(stamp(), *NO_BROKER, "failed", blocks=True, kind=kind)])
     [problem] = ProblemDetector().check(reducer.snapshot, now=0).counted_problems
-    assert (problem.next, problem.failure, problem.effect) == (SuggestedAction.AUTHENTICATE, kind, NO_EFFECT)
+    assert (problem.next, problem.failure, problem.impact) == (SuggestedAction.AUTHENTICATE, kind, NO_EFFECT)
     assert {broker.state for broker in reducer.snapshot.brokers} == {BrokerState.UP}
     assert reducer.snapshot.topics.health.offline == 0
 
@@ -343,7 +343,7 @@ def test_partitions_are_marked_offline_if_all_brokers_refuse_connections_but_not
     def offline_after(kind: FailureKind) -> tuple[int, int]:
         reducer.apply([SourceState(stamp(), *NO_BROKER, str(kind), blocks=True, kind=kind)])
         [problem] = ProblemDetector().check(reducer.snapshot, now=0).counted_problems
-        return reducer.snapshot.topics.health.offline, problem.effect.offline
+        return reducer.snapshot.topics.health.offline, problem.impact.offline
 
     assert offline_after(FailureKind.TIMEOUT) == (0, 0)
     assert offline_after(FailureKind.REFUSED) == (1, 1)

@@ -45,7 +45,7 @@ def test_rolling_restart_shows_no_unreachable_controller_as_up(monkeypatch: pyte
 
     cluster.watch(scenario)
     snapshot = cluster.states[-1].snapshot
-    assert [(probe.answers, probe.is_silent) for probe in snapshot.controllers] == [(None, True)] * 3
+    assert [(probe.responds, probe.is_silent) for probe in snapshot.controllers] == [(None, True)] * 3
     assert not [node for node in node_statuses(snapshot) if node.is_controller]
 
 

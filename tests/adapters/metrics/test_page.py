@@ -139,7 +139,7 @@ def test_partition_without_a_commit_exports_offset_and_lag_as_minus_one_and_adds
 
 def test_an_unsubscribed_topic_does_not_count_toward_group_time_lag() -> None:
     left = part(0, 0, 900, topic="old", member=None, behind_s=9e6)
-    found = read(page(detail("billing", left, *(BILLING.parts or ()), members=(READER,))))
+    found = read(page(detail("billing", left, *(BILLING.partitions or ()), members=(READER,))))
     assert found[f"kafka_consumergroup_group_max_lag_seconds{{{NAMED}}}"] == 12.3
     assert found['kafka_consumergroup_lag_sum{consumergroup="billing",topic="old"}'] == 900
     assert (

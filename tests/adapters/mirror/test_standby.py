@@ -29,7 +29,7 @@ def stopped(*topics: str, **fields) -> GroupDetail:
         GroupPartition(name, 0, 5, 9, None, status=LagStatus.STOPPED, lag=4, lost=0, behind_s=7200)
         for name in topics
     )
-    return GroupDetail("billing", parts=tuple(parts), read_at=NOW, **fields)
+    return GroupDetail("billing", partitions=tuple(parts), read_at=NOW, **fields)
 
 
 @pytest.mark.parametrize(
@@ -75,7 +75,7 @@ async def test_group_is_not_marked_as_a_standby_if_it_has_consumed_beyond_the_la
     marked = await mark_standby_groups(None, topics, ["billing"], {"billing": stopped("eu.orders")})
     assert marked["billing"].standby_of == source
     part = GroupPartition("eu.orders", 0, 5, 5, None, status=LagStatus.OK, lag=0, lost=0)
-    caught_up = {"billing": GroupDetail("billing", parts=(part,), read_at=NOW)}
+    caught_up = {"billing": GroupDetail("billing", partitions=(part,), read_at=NOW)}
     assert (await mark_standby_groups(None, topics, ["billing"], caught_up))["billing"].standby_of == source
 
 
@@ -100,8 +100,8 @@ async def test_live_group_stops_being_a_standby_once_newer_checkpoints_do_not_ex
 
     def view() -> GroupsSnapshot:
         detail = stopped("eu_orders")
-        parts = (replace(detail.parts[0], committed=committed),)
-        return GroupsSnapshot(details={"billing": replace(detail, parts=parts, read_at=time.time() + 1)})
+        parts = (replace(detail.partitions[0], committed=committed),)
+        return GroupsSnapshot(details={"billing": replace(detail, partitions=parts, read_at=time.time() + 1)})
 
     def source() -> str | None:
         return StandbyMarker().mark(view(), poller._view.checkpointed).details["billing"].standby_of

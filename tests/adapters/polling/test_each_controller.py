@@ -167,7 +167,7 @@ async def test_controllers_are_probed_one_last_time_after_the_quorum_recovers(
     controllers.responses[ADDRESSES[102]] = Leader(101, 8, {})
     poller.learn(quorum_response())
     await poller.poll()
-    assert [each.answers for each in last_probes(events).values()] == [True] * 3
+    assert [each.responds for each in last_probes(events).values()] == [True] * 3
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(0):
             await poller.poll()
@@ -187,7 +187,7 @@ async def test_controllers_are_found_in_broker_configs_after_quorum_loss(
     poller = EachControllerPoller(shared)
     poller.learn(None)
     await poller.poll()
-    assert {node: each.answers for node, each in last_probes(events).items()} == {
+    assert {node: each.responds for node, each in last_probes(events).items()} == {
         101: False,
         102: True,
         103: True,
@@ -215,7 +215,7 @@ async def test_controllers_with_unknown_ids_each_get_their_own_probe_result(cont
     await poller.poll()
     event = events.last(ControllersProbed)
     assert isinstance(event, ControllersProbed)
-    assert [(each.answers, each.since) for each in event.controllers] == [
+    assert [(each.responds, each.since) for each in event.controllers] == [
         (True, None),
         (True, None),
         (False, None),
@@ -268,7 +268,7 @@ async def test_controller_is_unreachable_unless_it_would_respond_if_it_were_runn
     controllers.responses = dict(zip(ADDRESSES.values(), responses, strict=True))
     poller.learn(None)
     await poller.poll()
-    assert [each.answers for each in last_probes(events).values()] == expected
+    assert [each.responds for each in last_probes(events).values()] == expected
 
 
 @pytest.mark.parametrize("other", [CANDIDATE, CLOSED], ids=["down", "unreachable"])
@@ -353,7 +353,7 @@ async def test_timed_out_probe_is_not_retried_if_the_voter_has_stopped_fetching_
     poller.learn(replace(response, quorum=replace(response.quorum, voters=voters)))
     await poller.poll()
     assert controllers.queried.count(ADDRESSES[103]) == queries
-    assert last_probes(events)[103].answers is False
+    assert last_probes(events)[103].responds is False
 
 
 async def test_unreachable_controller_is_reported_as_down_since_its_last_fetch_from_the_leader(

@@ -54,7 +54,7 @@ async def checked(
     )
     monkeypatch.setattr(module, "CONFIRM_S", 0)
     polled.emit(
-        BrokersChanged(polled.stamp(), brokers, is_whole=is_kraft),
+        BrokersChanged(polled.stamp(), brokers, is_complete=is_kraft),
         TopicsReplaced(polled.stamp(), topics, is_complete=True),
         QuorumObserved(
             polled.stamp(), cluster(replicas=[replica(3, age_s=age_s)]).quorum if is_kraft else None

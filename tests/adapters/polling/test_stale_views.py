@@ -130,7 +130,7 @@ def test_stale_broker_is_one_problem_whose_advice_is_not_to_start_it_or_to_wait(
     problems = ProblemDetector().check(snapshot, now=NOW)
 
     assert (counted(problems), problems.counted_problems[0].next) == ([cause], action)
-    assert problems.counted_problems[0].effect.may_stall == (0 if states else 1)
+    assert problems.counted_problems[0].impact.may_stall == (0 if states else 1)
 
 
 def rejoined_at(at: float) -> ClusterSnapshot:

@@ -54,8 +54,8 @@ def test_ignored_problems_are_not_counted_in_the_summary_row_of_a_long_problem_l
     assert sum(problem.kind == kind for problem in watch.check(seen, now=NOW).problems) == 51
     watch = ProblemDetector()
     watch.limits = ProblemLimits(ignore=(f"{kind}:test-*",))
-    *_, last = (problem for problem in watch.check(seen, now=NOW).problems if problem.about.place == "*")
-    assert (last.effect.count or last.effect.partitions) == 10
+    *_, last = (problem for problem in watch.check(seen, now=NOW).problems if problem.subject.place == "*")
+    assert (last.impact.count or last.impact.partitions) == 10
     watch = ProblemDetector()
     watch.limits = ProblemLimits(ignore=(f"{kind}:*-0[1-5]?",))
     assert sum(problem.kind == kind for problem in watch.check(seen, now=NOW).problems) == 20

@@ -53,16 +53,16 @@ def test_one_problem_is_chosen_as_the_cause_if_two_problems_explain_each_other()
 def test_problems_sort_by_severity_then_by_affected_partitions():
     behind = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="billing"), Severity.AMBER)
     few = Problem(
-        ProblemKind.BROKER_MISSING, ProblemSubject(broker=1), Severity.RED, effect=ProblemImpact(offline=1)
+        ProblemKind.BROKER_MISSING, ProblemSubject(broker=1), Severity.RED, impact=ProblemImpact(offline=1)
     )
     many = Problem(
         ProblemKind.BROKER_MISSING,
         ProblemSubject(broker=2),
         Severity.RED,
-        effect=ProblemImpact(refuse_writes=9),
+        impact=ProblemImpact(refuse_writes=9),
     )
     view = ProblemTracker().take([behind, few, many], (), now=1.0)
-    assert [problem.about.broker for problem in view.problems] == [2, 1, None]
+    assert [problem.subject.broker for problem in view.problems] == [2, 1, None]
 
 
 def test_problem_without_a_start_time_is_dated_from_when_it_was_first_seen():

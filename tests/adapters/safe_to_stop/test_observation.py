@@ -65,12 +65,12 @@ def test_controller_liveness_comes_from_direct_probes_if_the_quorum_is_unknown()
 
     assert controllers() == [(101, True, True), (102, True, False), (103, True, False)]
     assert [is_up for _, is_up, _ in controllers(quorum=quorum(behind_s=30.0))] == [True, False, False]
-    probes = (ControllerProbe(101, None, answers=False), ControllerProbe(102, None, answers=True))
+    probes = (ControllerProbe(101, None, responds=False), ControllerProbe(102, None, responds=True))
     assert controllers(quorum=None, controller=None, controllers=probes) == [
         (101, False, False),
         (102, True, False),
     ]
-    behind_a_firewall = tuple(replace(each, answers=False) for each in probes)
+    behind_a_firewall = tuple(replace(each, responds=False) for each in probes)
     assert controllers(quorum=None, controller=None, controllers=behind_a_firewall) == []
 
 

@@ -153,7 +153,7 @@ def test_dismissed_unclean_election_problem_reappears_after_another_unclean_elec
     cluster.wait(30 * 86_400)
     (problem,) = unclean(dismissed.apply_to(problems(cluster, watch), "id"))
     assert problem_title(problem) == "unclean election on a"
-    assert describe_effect(problem.effect) == "possible data loss in 1 partition"
+    assert describe_effect(problem.impact) == "possible data loss in 1 partition"
     dismissed.toggle(problem, cluster.now)
     assert not unclean(dismissed.apply_to(problems(cluster, watch), "id"))
     elect_uncleanly(cluster, 3, 1, 8)
@@ -200,7 +200,7 @@ def test_unclean_elections_beyond_the_topic_limit_are_summarized_in_one_problem(
     watch.limits = ProblemLimits(ignore=(f"unclean-election:{names[-1]}",))
     cluster.load(*(replace(one(-1, (2,), 5, -1), name=name) for name in names))
     cluster.apply(cluster.topics(*(replace(one(3, (3,), 6, -1), name=name) for name in names)))
-    found = {problem.key: problem.effect.may_have_lost for problem in unclean(problems(cluster, watch))}
+    found = {problem.key: problem.impact.may_have_lost for problem in unclean(problems(cluster, watch))}
     assert (len(found), found["unclean-election:*"]) == (MAX_LISTED_TOPICS + 1, 2)
 
 

@@ -154,7 +154,7 @@ async def test_open_transaction_is_reported_as_hanging_only_after_two_scans_find
     assert await scanner.background() == []
     assert await scanner.background() == [("orders-1", "hanging")]
     (problem,) = scanner.state.problems.of(*TRANSACTION_KINDS)
-    assert (problem.about.start_offset, problem.effect.held_back, problem.is_at_least) == (35, 5, False)
+    assert (problem.subject.start_offset, problem.impact.held_back, problem.is_at_least) == (35, 5, False)
 
 
 async def test_hanging_transaction_alert_resolves_only_after_a_scan_confirms_the_transaction_ended() -> None:
@@ -208,13 +208,13 @@ async def test_hanging_transactions_beyond_the_partition_limit_are_summarized_in
     scanner.fake.open = {("orders", index, 7): 12 for index in range(150)}
     await scanner.background()
     assert len(scanner.problems) == MAX_LISTED_PARTITIONS + 1
-    assert scanner.state.problems.by_key["hanging-transaction:*"].effect.count == 150 - MAX_LISTED_PARTITIONS
+    assert scanner.state.problems.by_key["hanging-transaction:*"].impact.count == 150 - MAX_LISTED_PARTITIONS
 
 
 def groups(**committed: int | None) -> GroupsSnapshot:
     listed = {name: GroupListing(name, 1, GroupType.CLASSIC, "consumer", "Stable") for name in committed}
     details = {
-        name: GroupDetail(name, parts=(GroupPartition("orders", 0, offset, 40, None),))
+        name: GroupDetail(name, partitions=(GroupPartition("orders", 0, offset, 40, None),))
         for name, offset in committed.items()
     }
     return GroupsSnapshot(1, True, tuple(listed.values()), listed, details)

@@ -180,4 +180,4 @@ def test_purge_between_the_reads_of_the_commit_and_the_log_start_is_no_loss(topi
     part = GroupPartition(topic, 0, 100, 120, member, status=LagStatus.OK, lag=10, start=110, lost=10)
     detail = GroupDetail("g", GroupDescription("g", "Stable", (member,), ""), (part,), read_at=EPOCH)
 
-    assert [problem.effect.lost for problem in assess_group(detail).problems] == lost
+    assert [problem.impact.lost for problem in assess_group(detail).problems] == lost

@@ -166,7 +166,7 @@ def test_topic_that_nobody_reads_is_a_note_and_does_not_decide_the_state(tmp_pat
     assert (note.severity, note.reason) == (Severity.NOTE, f"{name}.other")
     assert status_cell(detail).text == status
     assert is_behind(detail) == (time_lag_cell(detail).value > 30) == (status == "catching up")
-    assert detail.lag >= note.effect.records > 400
+    assert detail.lag >= note.impact.records > 400
 
 
 @pytest.mark.parametrize("name", ["stuck-new-partition", "stuck-memberless"])
@@ -216,7 +216,7 @@ def test_problem_of_a_partition_without_an_offset_names_it_and_its_backlog(tmp_p
     (problem,) = last_state(tmp_path, 300, 720, "stuck-new-partition").problems.problems
 
     assert "stuck-new-partition-1" in problem.reason
-    assert problem.effect.records == pytest.approx(720 - FAULT_AT, abs=20)  # It gets one record per second.
+    assert problem.impact.records == pytest.approx(720 - FAULT_AT, abs=20)  # It gets one record per second.
 
 
 def test_time_lag_of_a_share_group_is_not_the_age_of_a_finished_job(tmp_path: Path) -> None:
@@ -224,7 +224,10 @@ def test_time_lag_of_a_share_group_is_not_the_age_of_a_finished_job(tmp_path: Pa
         "share-quiet-queue"
     ]
 
-    assert (detail.lag, detail.parts[0].committed) == (1, 0)  # The start offset is still that of the old job.
+    assert (detail.lag, detail.partitions[0].committed) == (
+        1,
+        0,
+    )  # The start offset is still that of the old job.
     assert 30 <= detail.behind_s <= 40
 
 
@@ -252,7 +255,7 @@ def test_group_that_reads_one_partition_after_another_is_not_said_to_have_stoppe
     _, state = replay(RecordedCluster("new-group"), NO_LIMITS, tmp_path, WatcherRun(500, 530, 5, True))
 
     (note,) = state.problems.problems
-    assert note.effect.behind_s == pytest.approx(state.groups.details["new-group"].behind_s, abs=MINUTE)
+    assert note.impact.behind_s == pytest.approx(state.groups.details["new-group"].behind_s, abs=MINUTE)
     message = no_problems_message(state.snapshot, state.problems)
     assert "overdue commit" in message
     assert "stopped" not in message

@@ -14,7 +14,7 @@ from tests.tui.builders import NOW
 def test_firing_alert_of_the_previous_release_is_not_sent_again_and_resolves() -> None:
     shutil.copytree(Path(__file__).with_name("state_0_4_0"), WatchStateStore("prod").directory)
     dead = Problem(
-        ProblemKind.GROUP_BEHIND, ProblemSubject(group="g"), Severity.RED, effect=ProblemImpact(members=0)
+        ProblemKind.GROUP_BEHIND, ProblemSubject(group="g"), Severity.RED, impact=ProblemImpact(members=0)
     )
     with ScriptedWatcher(Pager(), now=NOW + 420) as watcher:
         records = watcher._active_groups.ledger.records

@@ -30,7 +30,7 @@ def contradictions(states: Sequence[ClusterState], restarted: int, broker: int) 
         panel = plain(health_panel(OverviewFacts(snapshot, snapshot.taken_at, problems=problems), 78).title)
         if "No problems" in panel and not header.startswith("OK"):
             yield f"{panel!r} is under {header!r}"
-        starts |= {each.since for each in problems.counted_problems if each.about.broker == broker}
+        starts |= {each.since for each in problems.counted_problems if each.subject.broker == broker}
         if not is_shown_up(state, broker):
             starts |= {each.started_at for each in state.timeline if each.broker == broker and each.is_open}
             if snapshot.has_no_controller:

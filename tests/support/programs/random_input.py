@@ -168,7 +168,7 @@ class RandomUser:
         self.screens.add(self.app.page_stack.here.screen)
 
     def subject(self, screen) -> str | int | None:
-        by_screen = {"broker-settings": 1, "placement": "1", "may-stop": "1"}
+        by_screen = {"broker-settings": 1, "placement": "1", "safe-to-stop": "1"}
         by_argument = {"TOPIC": self.run.topic, "GROUP": self.run.group, "ID": 1, "CONNECTOR": "sink"}
         return by_screen.get(screen.name, by_argument.get(screen.argument.value.split(" ")[0].strip("[].")))
 

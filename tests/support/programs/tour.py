@@ -39,9 +39,9 @@ SCREEN_PATTERNS: Final = {
     "schemas": "No Schema Registry is configured",
     "topic": r"\d partitions +RF",
     "chart": "Messages per second: orders",
-    "moves": "No reassignments are in progress",
+    "reassignments": "No reassignments are in progress",
     "broker": r"Broker \d +127\.0\.0\.1:\d+ +up",
-    "may-stop": r"Broker \d: unknown",
+    "safe-to-stop": r"Broker \d: unknown",
     "placement": r"All topics on broker \d+ +\d+ partition",
     "broker-settings": r"Broker \d configs +\d+ configs",
     "group": r"lag 3 ",
@@ -89,7 +89,12 @@ async def visit_every_screen(address: str, broker: int, expected: Mapping[str, s
     """
     subjects: dict[str, str | int] = dict.fromkeys(("topic", "tail", "chart", "dlq"), "orders")
     subjects |= dict.fromkeys(("group", "why", "group-history"), GROUP)
-    subjects |= {"broker": broker, "broker-settings": broker, "log-levels": broker, "may-stop": str(broker)}
+    subjects |= {
+        "broker": broker,
+        "broker-settings": broker,
+        "log-levels": broker,
+        "safe-to-stop": str(broker),
+    }
     subjects["placement"] = str(broker)
     subjects["connector"] = "sink"
     feed: Any = Feed(target(address))

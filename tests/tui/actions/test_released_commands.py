@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS
+from ktui.tui.actions.commands import BY_WORD, COMMANDS
+from ktui.tui.actions.older_names import OLDER_NAMES
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.paths import parse_location
 from ktui.tui.profiles.config import read_config
 
 NAMES = """
@@ -43,14 +46,20 @@ def keymap_of(directory: Path, *entries: str) -> dict[str, str]:
 def test_colon_commands_from_earlier_releases_keep_their_meaning() -> None:
     for entry in WORDS.split():
         word, _, name = entry.partition("=")
-        assert BY_WORD[word].name == (name or word)
+        assert BY_WORD[word].name == OLDER_NAMES.get(name or word, name or word)
 
 
 def test_key_bindings_accept_command_names_from_earlier_releases(tmp_path: Path) -> None:
     for name in NAMES.split():
-        assert keymap_of(tmp_path, f'{name} = "f9"') == {name: "f9"}
-        assert keymap_of(tmp_path, f'{BY_NAME[name].aliases[0]} = "f9"') == {name: "f9"}
+        current = OLDER_NAMES.get(name, name)
+        assert keymap_of(tmp_path, f'{name} = "f9"') == {current: "f9"}
+        assert keymap_of(tmp_path, f'{current} = "f9"') == {current: "f9"}
 
 
-def test_every_console_command_has_a_name_to_type_in_the_command_bar() -> None:
-    assert [command.name for command in COMMANDS if not command.aliases] == []
+def test_every_console_command_is_named_by_the_word_that_users_type() -> None:
+    assert [command.name for command in COMMANDS if command.aliases[:1] != (command.name,)] == []
+
+
+def test_addresses_with_older_screen_names_open_the_same_screens() -> None:
+    assert parse_location("/moves") == Location("reassignments")
+    assert parse_location("/may-stop/2") == parse_location("/safe-to-stop/2") is not None

@@ -10,7 +10,7 @@ from ktui.tui.actions.search import find_by_synonym, search
 
 FIRST_RESULT = {
     "groups": ("lag", "consumer lag", "consumers", "cg", "list consumer groups"),
-    "move": ("reassign", "replication factor", "rf", "change the replication factor", "decommission"),
+    "reassign": ("reassign", "replication factor", "rf", "change the replication factor", "decommission"),
     "reset-offsets": ("reset offsets", "reset offset", "how do I reset consumer offsets", "rewi"),
     "partitions": ("isr", "in sync replicas"),
     "problems": ("urp", "under replicated"),
@@ -22,7 +22,7 @@ FIRST_RESULT = {
     "clusters": ("ctx",),
     "dlq": ("dlq", "dead letter queue"),
     "acls": ("acl", "permissions", "permisions"),
-    "may-stop": ("rolling restart", "restart a broker"),
+    "safe-to-stop": ("rolling restart", "restart a broker"),
     "elect": ("leader election",),
     "delete-records": ("purge", "remove messages"),
     "export": ("export",),
@@ -49,7 +49,7 @@ def test_command_search_ranks_the_right_command_first_for_common_kafka_terms(
         # Only some of the words match, and the rarest of them decide.
         ("rewind consumer to yesterday", "reset-offsets"),
         ("truncate my huge staging topic", "delete-records"),
-        ("graceful broker shutdown", "may-stop"),
+        ("graceful broker shutdown", "safe-to-stop"),
     ],
 )
 def test_command_search_ranks_the_right_command_first_for_a_natural_phrase(query: str, name: str) -> None:

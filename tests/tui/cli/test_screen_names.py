@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.paths import parse_location
 from ktui.tui.actions.screens import SCREENS as CATALOGUE
@@ -15,12 +16,13 @@ TOP_LEVEL = [screen for screen in CATALOGUE if screen.help and not screen.argume
 
 
 def test_screen_option_accepts_every_top_level_screen() -> None:
-    assert list(SCREENS) == [name for screen in TOP_LEVEL for name in (screen.word, screen.name) if name]
+    assert [name for name in SCREENS if name not in OLDER_NAMES] == [screen.name for screen in TOP_LEVEL]
+    assert [name for name in SCREENS if name in OLDER_NAMES] == ["moves", "may-stop"]
     assert list(SYNONYMS) == [word for screen in TOP_LEVEL for word in screen.words]
 
 
 def test_screen_name_aliases_resolve_to_the_corresponding_screens() -> None:
-    assert ConsoleSettings("test", first_screen="reassignments").initial_location == Location("moves")
+    assert ConsoleSettings("test", first_screen="moves").initial_location == Location("reassignments")
     assert ConsoleSettings("test", first_screen="records").initial_location == Location("tail")
     assert parse_location("/reassignments") == Location("moves")
 

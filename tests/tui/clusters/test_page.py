@@ -82,7 +82,7 @@ def status_text(glance: ClusterSummary) -> str:
 def drawn(glances: list[ClusterSummary], size: tuple[int, int], selected: str | None = None) -> list[str]:
     shown = sorted(glances, key=worst_first)
     facts = ClusterListData(
-        glances, shown, selected or shown[0].name, NOW, UTC, {"problems": "5", "why-here": "W"}.__getitem__
+        glances, shown, selected or shown[0].name, NOW, UTC, {"problems": "5", "diagnose": "W"}.__getitem__
     )
     lines = render_page(facts, *size, ScrollPosition())
     assert len(lines) <= size[1]

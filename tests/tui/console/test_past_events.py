@@ -174,7 +174,7 @@ def test_missed_outage_is_listed_although_a_new_topic_was_saved_just_before_it()
     incidents = Timeline().incidents
     entry = TimelineEntry(EventKind.TOPIC_CREATED, Stamp(SourceName.POLL, NOW - 630), topic="new")
     incidents.add(entry, "topics")
-    saved = incidents.store.snapshot().stories
+    saved = incidents.store.snapshot().groups
     past = outage()
     assert join_past(saved, [(NOW - 900, NOW - 100)], past).added == past.groups
 

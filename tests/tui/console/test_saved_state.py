@@ -19,7 +19,7 @@ from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.console.saved import store
 from ktui.tui.console.saved.fingerprint import Fingerprint
 from ktui.tui.console.saved.history import MAX_AGE_S, Gap, join_runs, with_history
-from ktui.tui.console.saved.run import MAX_GROUPS, Run
+from ktui.tui.console.saved.run import MAX_GROUPS, Run, SortChoice
 from ktui.tui.console.saved.run_file import decode_run, encode_run
 from ktui.tui.console.saved.store import RunStore
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
@@ -308,3 +308,9 @@ async def test_recreated_cluster_with_the_same_id_does_not_inherit_events():
 def test_earlier_run_belongs_to_the_cluster_unless_its_fingerprint_differs(earlier, is_same):
     snapshot = broker_faults.cluster(builders.topic("orders", id=b"\1" * 16))
     assert earlier.may_belong_to(snapshot) is is_same
+
+
+def test_sort_orders_saved_under_an_older_screen_name_are_restored() -> None:
+    choice = SortChoice(NOW, ("topic", True))
+    saved = encode_run(Run(NOW, NOW, sorts=dict.fromkeys(("moves", "may-stop/one", "topics"), choice)))
+    assert decode_run(saved).sorts == dict.fromkeys(("reassignments", "safe-to-stop/one", "topics"), choice)

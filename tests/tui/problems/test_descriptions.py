@@ -12,7 +12,7 @@ def test_single_replica_notice_uses_the_singular_for_one_topic_and_the_plural_fo
             ProblemKind.ONE_COPY,
             ProblemSubject(place="others"),
             Severity.NOTE,
-            effect=ProblemImpact(count=count),
+            impact=ProblemImpact(count=count),
         )
         for count in (1, 2)
     ]

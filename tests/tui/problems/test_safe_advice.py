@@ -132,7 +132,7 @@ def test_full_disk_advice_suggests_partition_balance_without_the_execute_flag(us
         ProblemKind.DISK_FULL,
         ProblemSubject(broker=1),
         Severity.RED,
-        effect=ProblemImpact(used=used),
+        impact=ProblemImpact(used=used),
         next=SuggestedAction.FREE_SPACE,
     )
     assert shell_step(full) == step

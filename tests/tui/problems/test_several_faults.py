@@ -401,7 +401,7 @@ def test_dead_bootstrap_server_does_not_hide_what_zookeeper_reported(up, offline
     )
     summary = str(summarize_outage(snapshot, TIMES))
 
-    assert problems(snapshot).by_key["cluster-unreachable"].effect.offline == offline
+    assert problems(snapshot).by_key["cluster-unreachable"].impact.offline == offline
     assert ("offline" in summary) == bool(offline)
     assert ("live brokers" in summary) == (NO_ZOOKEEPER not in failed)
     assert _broker_counts(Mock(snapshot=snapshot, wrong=Mock(problems=()))) == {"up": None, "known": 3}

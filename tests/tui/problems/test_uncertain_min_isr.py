@@ -52,8 +52,8 @@ def test_last_replica_is_at_min_isr_only_if_that_is_known(min_isr):
     seen = snapshot(topic("orders", 1, isr=(1,), min_isr=min_isr), missing=[2, 3])
     problem = ProblemDetector().check(seen, now=100).counted_problems[0]
 
-    assert problem.effect.one_from_offline == 1
-    for text in (describe_effect(problem.effect), short_effect(problem.effect), panel(seen, problem, 76)):
+    assert problem.impact.one_from_offline == 1
+    for text in (describe_effect(problem.impact), short_effect(problem.impact), panel(seen, problem, 76)):
         assert ("may reject writes" in text, "at min ISR" in text) == (min_isr is None, min_isr == 1)
 
 
@@ -65,7 +65,7 @@ def test_isr_below_a_saved_min_isr_is_critical_and_shows_its_growing_age():
 
         assert problem.severity is Severity.RED
         assert f"config from {age} ago" in panel(seen, problem, 76)
-        for text in (describe_effect(problem.effect), panel(seen, problem, 150)):
+        for text in (describe_effect(problem.impact), panel(seen, problem, 150)):
             assert f"probably rejects writes (config from {age} ago)" in text
 
 

@@ -94,14 +94,14 @@ def test_header_prioritizes_an_offline_topic_over_a_stuck_consumer_group() -> No
         ProblemKind.BROKER_MISSING,
         ProblemSubject(broker=3),
         Severity.RED,
-        effect=replace(several, topic="audit"),
+        impact=replace(several, topic="audit"),
     )
     stuck = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
     assert (
         verdict_from_problems([stuck, down]).run.text == "✕ broker 3 is down: 5 partitions blocked (+1 more)"
     )
     assert (
-        verdict_from_problems([replace(down, effect=ProblemImpact(refuse_writes=4))]).words
+        verdict_from_problems([replace(down, impact=ProblemImpact(refuse_writes=4))]).words
         == "broker 3 is down: 4 partitions are under min ISR"
     )
     assert verdict_from_problems([stuck]).words == "group reports is stuck"
@@ -183,6 +183,6 @@ def test_narrow_header_says_offline_if_every_counted_partition_is(
     offline: int, under_min_isr: int, state: str
 ) -> None:
     effect = ProblemImpact(offline=offline, refuse_writes=under_min_isr)
-    down = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=3), Severity.RED, effect=effect)
+    down = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=3), Severity.RED, impact=effect)
     verdict = health_verdict(small(), ProblemTracker().take([down], (), NOW), now=NOW, title_width=10)
     assert verdict.words == f"broker 3 down: 5 {state}"

@@ -18,7 +18,8 @@ from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.actions.commands import BY_NAME, how_to_run
-from ktui.tui.profiles.config import COMMAND_ALIASES, Config, normalize_key_name, read_config
+from ktui.tui.actions.older_names import OLDER_NAMES
+from ktui.tui.profiles.config import Config, normalize_key_name, read_config
 from ktui.tui.profiles.connection import profile_connection_config
 from ktui.tui.profiles.profile import Profile
 
@@ -352,16 +353,16 @@ def test_different_spellings_of_a_keyboard_shortcut_are_normalized(typed: str, k
     )
 
 
-@pytest.mark.parametrize(("alias", "released"), COMMAND_ALIASES.items())
+@pytest.mark.parametrize(("older", "current"), OLDER_NAMES.items())
 def test_key_can_be_bound_under_either_the_old_or_the_new_command_name_but_not_both(
-    file: Path, alias: str, released: str
+    file: Path, older: str, current: str
 ) -> None:
-    assert released in BY_NAME
-    assert alias not in BY_NAME
-    for name in (alias, released):
-        assert read(file, f"[keys]\n{name} = 'f20'").keymap == {released: "f20"}
-    with pytest.raises(ConfigError, match=f"line 3: keys.{released}: is the same command as {alias}"):
-        read(file, f"[keys]\n{alias} = 'f20'\n{released} = 'f21'")
+    assert current in BY_NAME
+    assert older not in BY_NAME
+    for name in (current, older):
+        assert read(file, f"[keys]\n{name} = 'f20'").keymap == {current: "f20"}
+    with pytest.raises(ConfigError, match=f"line 3: keys.{older}: is the same command as {current}"):
+        read(file, f"[keys]\n{current} = 'f20'\n{older} = 'f21'")
 
 
 @pytest.mark.parametrize("key", [*"gjkGHIJOVYZ*#-", "asterisk", "ctrl+k", "ctrl+r", "shift+tab", "backspace"])

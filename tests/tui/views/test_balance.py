@@ -60,7 +60,7 @@ async def test_confirmed_balance_runs_in_the_background_and_shows_its_progress()
         assert "orders: 2 of 6 replicas on broker" in ui.text
         assert "limit 85%" in ui.text
         await confirm(ui)
-        await ui.until(lambda: not ui.app.has_dialog and ui.app.page_stack.here.screen == "moves")
+        await ui.until(lambda: not ui.app.has_dialog and ui.app.page_stack.here.screen == "reassignments")
         await ui.until(lambda: RUNNING[ui.feed].progress.startswith("Reassigning"))
         await ui.pass_time(1)
         await wait_for_text(ui, "Reassigning: 0 of 3 partitions done")
@@ -96,7 +96,7 @@ async def test_quitting_during_a_balance_needs_confirmation(monkeypatch: pytest.
         monkeypatch.setattr(ui.app, "leave", exits.append)
         await open_plan(ui, "Moves 3 partitions")
         await confirm(ui)
-        await ui.until(lambda: bool(cluster.copying) and ui.app.page_stack.here.screen == "moves")
+        await ui.until(lambda: bool(cluster.copying) and ui.app.page_stack.here.screen == "reassignments")
         await ui.press("q", "q")
         await wait_for_text(ui, "throttle stays set")
         assert "--resume" in ui.text

@@ -209,7 +209,7 @@ async def test_lag_diagnosis_shows_a_hot_key_unless_it_is_masked(
 async def test_lag_diagnosis_is_immediate_if_the_group_is_already_known_to_be_stuck(
     responses: list[GroupFacts | AdapterError], seen_at: int, expected: str
 ) -> None:
-    responses[:] = [replace(STUCK, parts=(replace(STUCK.parts[0], watched_s=0.0),))]
+    responses[:] = [replace(STUCK, partitions=(replace(STUCK.partitions[0], watched_s=0.0),))]
     stalled = detail("billing", lagging(1, seen_at, 50, status=LagStatus.STALLED))
     async with console(small(), cluster=CLUSTER) as ui:
         await ui.press("6")

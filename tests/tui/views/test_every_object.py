@@ -24,22 +24,22 @@ from tests.support.naming import LONG_NAMINGS
 from tests.tui.harness import SMALL
 from tests.tui.views.filled_console import SUBJECTS, filled_console, named
 
-COMMON = {"tail-here", "chart", "history", "describe", "edit-config", "why-here"}
+COMMON = {"show-records", "chart", "history", "describe", "edit-config", "diagnose"}
 KEYS = {
-    "topic": COMMON | {"move", "elect", "delete"},
-    "partition": COMMON | {"move", "elect"},
-    "broker": COMMON | {"move", "elect"},
+    "topic": COMMON | {"reassign", "elect", "delete"},
+    "partition": COMMON | {"reassign", "elect"},
+    "broker": COMMON | {"reassign", "elect"},
     "group": COMMON | {"delete", "reset-offsets"},
 }
 ROW_TYPES = {
     "topics": "topic", "review": "topic", "problems/1": "topic", "connector/topics": "topic",
     "partitions": "partition", "broker": "partition", "placement": "partition", "problems/2": "partition",
-    "topic/partitions": "partition", "group/partitions": "partition", "moves": "partition", "why": "partition",
+    "topic/partitions": "partition", "group/partitions": "partition", "reassignments": "partition", "why": "partition",
     "transactions": "partition", "connector/offsets": "partition",
-    "brokers": "broker", "latency": "broker", "may-stop": "broker",
+    "brokers": "broker", "latency": "broker", "safe-to-stop": "broker",
     "groups": "group", "topic/groups": "group",
 }  # fmt: skip
-ALREADY_THERE = {"latency": {"why-here"}, "why": {"why-here"}, "topic/history": {"history"}}
+ALREADY_THERE = {"latency": {"diagnose"}, "why": {"diagnose"}, "topic/history": {"history"}}
 TEXT_ONLY = {"connector/configuration"}
 """The tables whose rows only quote a name in a config's value."""
 MAX_ROWS = 4
@@ -123,7 +123,7 @@ async def test_each_object_offers_the_keys_of_its_type_and_shows_its_full_name(n
                 ALREADY_THERE.get(name, set()),
             )
             await ui.until(lambda ref=ref: ref.name in "".join(ui.lines))
-            for command in KEYS[ref.kind] & {"move", "elect", "delete", "edit-config", "reset-offsets"}:
+            for command in KEYS[ref.kind] & {"reassign", "elect", "delete", "edit-config", "reset-offsets"}:
                 selection = ui.app.dispatch._current_selection(BY_NAME[command])
                 own = {Kind.TOPIC: selection.topics, Kind.PARTITION: selection.partitions}
                 is_row = ref.name in own.get(ref.kind, [str(selection.values.get(ref.kind))])

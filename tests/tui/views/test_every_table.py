@@ -251,7 +251,7 @@ async def check_marking(table: Table) -> None:
     await ui.press("asterisk", "escape")
     await table.finish()
     assert view.effective_marks == listed
-    if table.name != "may-stop":  # Its marks select the nodes to check together.
+    if table.name != "safe-to-stop":  # Its marks select the nodes to check together.
         selection = view.current_selection()
         chosen = sum(map(len, selection.partitions.values())) or len(selection.topics)
         assert (

@@ -43,7 +43,9 @@ def test_partitions_with_similar_time_lag_are_sorted_by_offset_lag() -> None:
 def test_lag_chart_appears_beside_the_partitions_in_a_wide_window() -> None:
     assert "Total lag" in " ".join(lines(ARCHIVER, 160))
     assert "Total lag" not in " ".join(lines(ARCHIVER, 80))
-    healthy = replace(BILLING, past=ARCHIVER.past, parts=(part(0, 9, 9, status=LagStatus.OK),))
+    healthy = replace(
+        BILLING, lag_history=ARCHIVER.lag_history, partitions=(part(0, 9, 9, status=LagStatus.OK),)
+    )
     assert "Total lag" not in " ".join(lines(healthy, 160))
 
 

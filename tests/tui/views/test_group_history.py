@@ -157,7 +157,7 @@ async def test_group_history_shows_the_lag_observed_by_ktui_if_the_offsets_topic
         await ui.until(lambda: "needs Read on topic __consumer_offsets" in ui.text)
         assert ui.feed.wanted_groups.groups == {"billing"}
         step = round(NOW) // PAST_STEP_S
-        seen = replace(BILLING, past=((step - 1, 70), (step, 80)))
+        seen = replace(BILLING, lag_history=((step - 1, 70), (step, 80)))
         ui.feed.publish(groups=replace(view(), revision=9, details={"billing": seen}))
         await ui.until(lambda: "Total lag" in ui.text)
 

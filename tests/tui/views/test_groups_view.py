@@ -241,7 +241,9 @@ async def test_paused_groups_screen_polls_nothing_and_keeps_its_rows() -> None:
 async def test_control_characters_in_group_fields_are_escaped() -> None:
     bad = "\x1b[2Jgroup"
     member = replace(READER, client_id="\x1b]0;x\x07", host="\x9b1m")
-    made = replace(BILLING, name=bad, seen=replace(detail(bad, members=(member,)).seen, state="\x1bSt"))  # type: ignore[type-var]
+    made = replace(
+        BILLING, name=bad, description=replace(detail(bad, members=(member,)).description, state="\x1bSt")
+    )  # type: ignore[type-var]
     async with console(small()) as ui:
         await ui.press("6")
         await publish_groups(ui, view(listed(bad, "\x1bSt"), details={bad: made}))
@@ -307,7 +309,7 @@ def test_empty_group_has_one_name_on_all_screens() -> None:
     groups = view(group, details={"idle": idle})
     for cells in (
         group_row(group, idle, groups, 0).cells,
-        topic_group_row("idle", idle.parts[0].topic, groups).cells,
+        topic_group_row("idle", idle.partitions[0].topic, groups).cells,
         summary_lines(group, idle)[0],
     ):
         assert {"no consumers", "Empty"} & set(map(plain, cells)) == {"no consumers"}

@@ -13,8 +13,8 @@ GLOBAL = {
     command.name for command in COMMANDS if not (command.is_local or command.needs_topic or command.in_replay)
 }
 TOPICS = GLOBAL | {
-    "open", "filter", "sort", "reverse", "delete", "describe", "internal", "problems-only", "copy", "create-like",
-    "tail-here",
+    "open", "filter", "sort", "reverse", "delete", "describe", "internal", "only-problems", "copy", "clone",
+    "show-records",
 }  # fmt: skip
 
 
@@ -57,7 +57,7 @@ def test_wider_key_bar_never_shows_fewer_keys() -> None:
         before = now
 
 
-@pytest.mark.parametrize("deletion", ["delete-group", "delete-rule"])
+@pytest.mark.parametrize("deletion", ["delete-group", "delete-acl"])
 def test_key_bar_hides_topic_shortcuts_on_the_screens_for_groups_and_acls(deletion: str) -> None:
     line = shown(GLOBAL | {"open", "delete", deletion, "chart"}, 200)
     assert "n new" not in line
@@ -73,7 +73,7 @@ def test_key_bar_fits_every_width_and_always_includes_help(width: int) -> None:
 
 
 def test_key_bar_omits_unavailable_commands() -> None:
-    locked = TOPICS - {"create", "create-like", "delete"}
+    locked = TOPICS - {"create", "clone", "delete"}
     assert "new" not in shown(locked, 200)
     assert "^d" not in shown(locked, 200)
 

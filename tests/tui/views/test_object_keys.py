@@ -5,6 +5,7 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.application.picker import Picker
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.views.object_keys import AFTER_RECOVERY, EXCEPTIONS, IRREVERSIBLE, KEYS, PAGE_COMMANDS
 from ktui.tui.views.topics.view import TopicsView
 from tests.tui.views.filled_console import filled_console
 
@@ -17,7 +18,7 @@ async def test_the_map_reassigns_the_selected_topic(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         await ui.press("2", "g", "tab")
         await ui.command("filter invoices")
-        assert target(ui, "move").resource == SelectedBroker(1, "invoices")
+        assert target(ui, "reassign").resource == SelectedBroker(1, "invoices")
         assert target(ui, "delete").topics == ("invoices",)
 
 
@@ -37,7 +38,7 @@ async def test_no_deletion_falls_through_to_a_parent(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         for place in places:
             await ui.app.dispatch.go(Location(*place))
-            await ui.until(lambda: "tail-here" in ui.app.dispatch.offered())
+            await ui.until(lambda: "show-records" in ui.app.dispatch.offered())
             assert not {"delete", "delete-records", "delete-group"} & ui.app.dispatch.offered()
 
 
@@ -74,11 +75,11 @@ async def test_no_change_ignores_a_marked_broker(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         await ui.press("2", "g", "space", "tab")
         await ui.command("filter invoices")
-        assert target(ui, "move").resource == SelectedBroker(1, "invoices")
+        assert target(ui, "reassign").resource == SelectedBroker(1, "invoices")
         await ui.press("B")
         await ui.until(lambda: "edit-config" in ui.app.dispatch.offered())
         await ui.press("space")
-        assert not {"edit-config", "move", "elect"} & ui.app.dispatch.offered()
+        assert not {"edit-config", "reassign", "elect"} & ui.app.dispatch.offered()
 
 
 async def test_a_subclass_still_decides_the_selected_topic(monkeypatch, tmp_path):
@@ -86,7 +87,7 @@ async def test_a_subclass_still_decides_the_selected_topic(monkeypatch, tmp_path
     async with filled_console(monkeypatch, tmp_path) as ui:
         await ui.press("3")
         assert target(ui, "delete").topics == ("custom",)
-        assert ui.app.pages.view.location_for_command("tail-here") == Location("tail", "custom")
+        assert ui.app.pages.view.location_for_command("show-records") == Location("tail", "custom")
 
 
 async def test_another_group_opens_on_its_first_row_and_part_of_a_name_gets_a_hint(monkeypatch, tmp_path):
@@ -97,3 +98,10 @@ async def test_another_group_opens_on_its_first_row_and_part_of_a_name_gets_a_hi
         assert ui.app.pages.view.table.cursor_index == 0
         await ui.command("group bill")
         assert ":groups bill" in ui.text
+
+
+def test_tables_of_keys_name_only_existing_commands() -> None:
+    """A misspelled entry in `IRREVERSIBLE` would let a destructive key reach the parent of the selected row."""
+    exceptions = {name for kinds in EXCEPTIONS.values() for names in kinds.values() for name in names}
+    keys = {name for labels in KEYS.values() for name in labels}
+    assert {*IRREVERSIBLE, *AFTER_RECOVERY, *PAGE_COMMANDS, *exceptions, *keys} <= BY_NAME.keys()

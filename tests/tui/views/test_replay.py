@@ -147,7 +147,7 @@ async def test_live_console_offers_no_replay_shortcuts() -> None:
 
     async with live() as console:
         offered = console.app.dispatch.offered()
-        assert not {"next-problem", "step", "step-back", "ten-on", "seek"} & offered
+        assert not {"next-problem", "step", "step-back", "skip-forward", "seek"} & offered
         assert "refresh" in offered
         await console.press("colon")
         await console.type("seek end")

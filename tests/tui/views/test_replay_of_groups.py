@@ -34,7 +34,7 @@ async def test_replay_shows_a_recorded_stuck_group_and_failed_connector_task(tmp
         await running.until(lambda: "8,642" in running.text)
         await command(running, "group reports")
         await shows(running, "4,321")
-        assert not {"why-here", "history", "reset-offsets"} & running.app.dispatch.offered()
+        assert not {"diagnose", "history", "reset-offsets"} & running.app.dispatch.offered()
         await command(running, "connector warehouse")
         await shows(running, "failed", "no JSON")
         await running.press("tab", "tab", "tab", "tab")
@@ -93,7 +93,7 @@ async def test_replay_suggests_no_shortcut_that_needs_a_live_cluster(tmp_path: P
 async def test_replay_does_not_show_zero_members_if_group_membership_was_not_recorded(tmp_path: Path) -> None:
     cluster = RecordedCluster(tmp_path / "r")
     for _ in range(3):
-        cluster.second(groups=groups(replace(group("shipping", cluster.now), seen=None)))
+        cluster.second(groups=groups(replace(group("shipping", cluster.now), description=None)))
     cluster.close()
     async with replay(tmp_path / "r", first_screen="groups") as running:
         await shows(running, "shipping  2 partitions")

@@ -132,7 +132,7 @@ async def test_rolling_restart_passes_over_a_broker_whose_stop_causes_an_outage(
         assert "replication factor to 3" in ui.text, "min ISR is 2"
         await ui.until(lambda: "Next: broker 2." in ui.text)
         view = ui.app.pages.view
-        assert view.selection_for_command("move").topics == ("audit",)
+        assert view.selection_for_command("reassign").topics == ("audit",)
         assert (
             view.selection_for_command("delete")
             == view.current_selection()
@@ -408,7 +408,7 @@ async def test_safe_to_stop_check_continues_in_the_background_only_if_the_bell_a
         assert not view.is_shown
         with patch.object(poller.StopVerdictPoller, "refresh_if_due") as refresh:
             view._track_in_background()
-            view.run_command("tell-me")
+            view.run_command("notify")
             refresh.assert_not_called()
             view._track_in_background()
             refresh.assert_called_once()

@@ -16,6 +16,6 @@ def test_advice_for_a_missing_source_topic_says_to_export_offsets_before_deletin
 
 def test_summary_says_a_streams_group_has_no_offsets_only_if_the_offset_fetch_was_complete() -> None:
     group = GroupListing("counter", 1, GroupType.STREAMS, "streams", "Empty")
-    complete, partial = (GroupDetail("counter", parts=(), is_partial=each) for each in (False, True))
+    complete, partial = (GroupDetail("counter", partitions=(), is_partial=each) for each in (False, True))
     assert plain(summary_lines(group, complete)[1]) == "no committed offsets"
     assert "lag ?" in plain(summary_lines(group, partial)[1])

@@ -144,7 +144,7 @@ async def test_valid_shortcuts_and_filter_text_trigger_no_unbound_key_warning() 
 
 async def test_key_bound_to_two_commands_runs_whichever_is_available_on_the_current_screen() -> None:
     async with console(
-        small(), first_screen="partitions", keymap={"problems-only": "Z", "put-off": "Z"}
+        small(), first_screen="partitions", keymap={"only-problems": "Z", "snooze": "Z"}
     ) as ui:
         await ui.press("Z")
         assert "problems only" in ui.lines[2]

@@ -44,7 +44,7 @@ def test_tab_bar_highlights_the_tab_that_the_current_page_belongs_to() -> None:
 
 def folded(width: int, current: str = "overview", **news: TextRun) -> str:
     tabs = build_tabs({screen.name for screen in NUMBERED}, {}, news)
-    more = Tab("command", ":", "more", "more", keeps_title=True)
+    more = Tab("cmd", ":", "more", "more", keeps_title=True)
     return "".join(plain(runs) for _, runs in arrange((*tabs, more), current, width))
 
 

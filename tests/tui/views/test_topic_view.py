@@ -205,7 +205,7 @@ def test_member_count_is_shown_as_loading_until_the_group_is_described() -> None
         return group_rows.row("billing", "orders", group_builders.view(details=details)).cells[column].text
 
     assert member_count() == "…"
-    assert member_count(billing=replace(group_builders.BILLING, seen=None)) == "…"
+    assert member_count(billing=replace(group_builders.BILLING, description=None)) == "…"
     assert member_count(billing=group_builders.BILLING) == "2"
 
 

@@ -311,7 +311,7 @@ def _status_row(status: ProfileStatus) -> tuple[str, ...]:
     summary = (
         []
         if worst is None
-        else [": ".join(filter(None, (problem_title(worst), describe_effect(worst.effect))))]
+        else [": ".join(filter(None, (problem_title(worst), describe_effect(worst.impact))))]
     )
     summary += (
         [f"{counted(len(problems.counted_problems) - 1, 'more problem')}"]

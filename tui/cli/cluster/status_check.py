@@ -101,7 +101,7 @@ async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot
     """Read what only the next steps depend on: a safe replication factor and a safe start order."""
     from ktui.adapters.cluster.problems.notes import check_single_replica_topics
 
-    topics = (snapshot.topics.get(note.about.topic or "") for note in check_single_replica_topics(snapshot))
+    topics = (snapshot.topics.get(note.subject.topic or "") for note in check_single_replica_topics(snapshot))
     names = [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]
     if names and await cluster.reads_configs_safely():  # A note is not worth a broker's thread.
         snapshot = await cluster.with_min_isr(snapshot, names)
@@ -180,7 +180,7 @@ def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> E
     if any(problem.failure is FailureKind.REFUSED for problem in silent):
         return ExitCode.UNHEALTHY
     never_reached = never_reached_brokers(snapshot.faults)
-    has_stopped = any(problem.about.broker not in never_reached for problem in silent)
+    has_stopped = any(problem.subject.broker not in never_reached for problem in silent)
     return (
         ExitCode.NO_CONNECTION
         if has_stopped or snapshot.is_partial or snapshot.is_unanswered
@@ -210,7 +210,7 @@ def _fails_health_check(problem: Problem) -> bool:
         ProblemKind.CONNECTOR_FAILED,
         ProblemKind.TASK_FAILED,
     )
-    stops_clients = problem.effect.offline > 0 or problem.effect.refuse_writes > 0
+    stops_clients = problem.impact.offline > 0 or problem.impact.refuse_writes > 0
     # Such a broker is fenced, but keeps directing its clients to itself.
     stops_clients |= problem.next is SuggestedAction.CHECK_QUORUM_ACCESS
     return problem.affects_health and (
@@ -222,7 +222,7 @@ def _holds_replicas(snapshot: ClusterSnapshot, problem: Problem) -> bool:
     """Return whether the problem's broker may hold replicas."""
     from ktui.adapters.cluster.problems.brokers import is_drained
 
-    return problem.about.broker is not None and not is_drained(snapshot, problem.about.broker)
+    return problem.subject.broker is not None and not is_drained(snapshot, problem.subject.broker)
 
 
 def _is_controller_unreported(snapshot: ClusterSnapshot) -> bool:

@@ -34,7 +34,7 @@ def _needs_observation(detail: GroupDetail) -> bool:
         detail.last_member_at is None and detail.status is LagStatus.STOPPED
     ):
         return bool(detail.lost)
-    return any(part.lag or part.status is LagStatus.BEYOND_END for part in detail.parts or ())
+    return any(part.lag or part.status is LagStatus.BEYOND_END for part in detail.partitions or ())
 
 
 def _stopped_groups(details: Iterable[GroupDetail]) -> list[GroupDetail]:

@@ -95,7 +95,7 @@ def _headline(view: ProblemsSnapshot, unchecked: Sequence[str], *, passes: bool)
 
 def _problem_row(problem: Problem, now: float, target: ConnectionConfig | None) -> tuple[str, ...]:
     """Return the table cells for a problem. A problem that another one explains is indented below it."""
-    impact = describe_effect(problem.effect)
+    impact = describe_effect(problem.impact)
     reason = "" if problem.reason is None else safe(problem.reason)
     if problem.next is SuggestedAction.CHECK_LISTENERS:  # The headline has the reason.
         reason = "clients on this machine cannot produce or consume"

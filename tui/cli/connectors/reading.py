@@ -132,7 +132,7 @@ def connector_summary(connector: Connector, lags: Lags) -> dict[str, Any]:
 
 def _has_committed(detail: GroupDetail) -> bool:
     """Return whether the group has committed an offset for any partition."""
-    return any(part.committed is not None for part in detail.parts or ())
+    return any(part.committed is not None for part in detail.partitions or ())
 
 
 def connector_description(connector: Connector, lags: Lags) -> dict[str, Any]:

@@ -29,7 +29,7 @@ def describe_document(
 
 def _group_summary(group: GroupListing, detail: GroupDetail | None) -> Json:
     """Return the JSON fields that `list` and `describe` share."""
-    description = None if detail is None else detail.seen
+    description = None if detail is None else detail.description
     return {
         "name": group.name,
         "type": None if group.type is None else group.type.value,
@@ -38,7 +38,7 @@ def _group_summary(group: GroupListing, detail: GroupDetail | None) -> Json:
         "coordinator": group.coordinator,
         "lag": None if detail is None else detail.lag,
         "uncommitted": None
-        if detail is None or detail.parts is None
+        if detail is None or detail.partitions is None
         else [{"topic": topic, "partition": index} for topic, index in detail.uncommitted],
         "lost": None if detail is None else detail.lost,
         "behind_s": None if detail is None else _round_optional(detail.behind_s),
@@ -57,13 +57,13 @@ def _round_optional(value: float | None) -> float | None:
 
 def _member_count(detail: GroupDetail | None) -> int | None:
     """Return the number of members in the group, or None if it is unknown."""
-    return None if detail is None or detail.seen is None else len(detail.seen.members)
+    return None if detail is None or detail.description is None else len(detail.description.members)
 
 
 def _group_document(group: GroupListing, detail: GroupDetail | None) -> Json:
     """Return the JSON description of a group, with its assignor, members and partitions."""
-    description = None if detail is None else detail.seen
-    parts = None if detail is None else detail.parts
+    description = None if detail is None else detail.description
+    parts = None if detail is None else detail.partitions
     topology = None if description is None else description.topology
     return _group_summary(group, detail) | {
         "assignor": None if description is None else description.assignor or None,

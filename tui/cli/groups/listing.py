@@ -89,7 +89,7 @@ def _select_groups(
 def _lost_record_notes(details: Mapping[str, GroupDetail]) -> Iterator[str]:
     """Name the groups with lost records, which are not lag. Standard error leaves the columns intact for scripts."""
     for name, detail in sorted(details.items()):
-        if lost := sum(part.lost or 0 for part in detail.parts or ()):
+        if lost := sum(part.lost or 0 for part in detail.partitions or ()):
             yield f"note: Group {name} lost {counted(lost, 'record')}, deleted before being consumed."
 
 

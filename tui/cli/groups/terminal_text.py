@@ -27,7 +27,7 @@ _NUMBERS = [
 
 def terminal_tables(detail: GroupDetail, *, is_coloured: bool) -> Iterator[str]:
     """Yield the partitions and the members."""
-    members = group_rows.member_rows(detail.seen.members if detail.seen else (), lambda _: True)
+    members = group_rows.member_rows(detail.description.members if detail.description else (), lambda _: True)
     letters = dict(zip((str(row.key) for row in members), _letters(), strict=False))
     for table in (_partitions(detail, letters), _members(detail, members, letters)):
         if rows := [*zip(*table.values(), strict=True)]:
@@ -35,7 +35,7 @@ def terminal_tables(detail: GroupDetail, *, is_coloured: bool) -> Iterator[str]:
 
 
 def _partitions(detail: GroupDetail, letters: Mapping[str, str]) -> _Table:
-    parts = detail.parts or ()
+    parts = detail.partitions or ()
     rows = group_rows.partition_rows(parts, lambda _: True, is_empty=not has_members(detail))
     table = _by_title(group_rows.PARTITION_COLUMNS, rows)
     del table["CLIENT"], table["HOST"]
@@ -55,8 +55,8 @@ def _members(detail: GroupDetail, rows: Sequence[Row], letters: Mapping[str, str
         ellipsis + member.removeprefix(client) if member.startswith(f"{client}-") else member
         for client, member in zip(table["CLIENT"], table.pop("MEMBER"), strict=True)
     ]
-    owners = {(part.topic, part.index, part.member.id) for part in detail.parts or () if part.member}
-    members = detail.seen.members if detail.seen else ()
+    owners = {(part.topic, part.index, part.member.id) for part in detail.partitions or () if part.member}
+    members = detail.description.members if detail.description else ()
     if owners.issuperset(
         (topic, index, member.id)
         for member in members

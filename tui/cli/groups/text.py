@@ -43,11 +43,11 @@ def describe_lines(
         yield from terminal_tables(detail, is_coloured=is_coloured)
         return
     yield from (f"  {line}" for line in others)
-    parts = () if detail is None else detail.parts or ()
+    parts = () if detail is None else detail.partitions or ()
     if detail is not None and parts:
         partition_rows = rows.partition_rows(parts, _match_all, is_empty=not has_members(detail))
         yield from _indented_table(rows.PARTITION_COLUMNS, partition_rows, is_coloured=is_coloured)
-    members = () if detail is None or detail.seen is None else detail.seen.members
+    members = () if detail is None or detail.description is None else detail.description.members
     if members:
         yield from _indented_table(
             rows.MEMBER_COLUMNS, rows.member_rows(members, _match_all), is_coloured=is_coloured

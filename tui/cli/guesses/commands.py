@@ -20,7 +20,6 @@ from ktui.tui.cli.guesses.vocabulary import (
     READ_VERBS,
     SAME_COMMANDS,
 )
-from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.kafka_hints import equivalent_hint
 from ktui.tui.cli.screens import SCREENS, SYNONYMS
 from ktui.tui.cli.suggestions import CHANGE_VERBS, did_you_mean, unknown_command_message
@@ -68,7 +67,7 @@ class _Guess:
     def __init__(self, context: click.Context, options: list[str]) -> None:
         self._context = context
         self._options = options
-        self._root = cast("CommandGroup", context.command)
+        self._root = cast("click.Group", context.command)
         self._names = self._root.list_commands(context)
 
     def resolve(self, words: list[str]) -> list[str]:
@@ -95,9 +94,9 @@ class _Guess:
         forms = (name, name.removesuffix("s"), f"{name}s")
         return next((NOUNS.get(form, form) for form in forms if form in self._names or form in NOUNS), None)
 
-    def _group(self, word: str) -> CommandGroup | None:
+    def _group(self, word: str) -> click.Group | None:
         command = self._root.get_command(self._context, self._noun(word) or "")
-        return command if isinstance(command, CommandGroup) else None
+        return command if isinstance(command, click.Group) else None
 
     def _in_order(self, words: list[str]) -> list[str]:
         """Return the words as NOUN VERB ARGUMENTS, without a namespace."""
@@ -145,19 +144,19 @@ class _Guess:
         flags = {word.partition("=")[0] for word in self._options}
         return bool(arguments) or after_switch or not _NAMING_FLAGS.isdisjoint(flags)
 
-    def _read(self, group: CommandGroup, verb: str, arguments: Sequence[str]) -> str | None:
+    def _read(self, group: click.Group, verb: str, arguments: Sequence[str]) -> str | None:
         """Return the subcommand for a verb that reads, which depends on whether a resource is named."""
         choices = _READS_OF_ONE if verb not in LIST_VERBS and self._has_name(arguments) else _READS_OF_ALL
         return next((name for name in choices if name in group.commands), None)
 
-    def _subcommand(self, group: CommandGroup, verb: str, arguments: Sequence[str]) -> str:
+    def _subcommand(self, group: click.Group, verb: str, arguments: Sequence[str]) -> str:
         if group.get_command(self._context, verb) is not None:
             return verb
         if verb in READ_VERBS and (read := self._read(group, verb, arguments)):
             return read
         self._fail_in_group(group, verb, arguments)
 
-    def _implied_subcommand(self, group: CommandGroup, *, is_plural: bool) -> list[str]:
+    def _implied_subcommand(self, group: click.Group, *, is_plural: bool) -> list[str]:
         """Return the read that an action flag or a noun alone asks for. Otherwise the group explains the line."""
         if group.invoke_without_command or {"-h", "--help"}.intersection(self._options):
             return []
@@ -170,7 +169,7 @@ class _Guess:
             return []
         return [*filter(None, [self._read(group, "get", ())])]
 
-    def _owners(self, verb: str) -> Mapping[str, CommandGroup]:
+    def _owners(self, verb: str) -> Mapping[str, click.Group]:
         """Return the groups that have this subcommand. This imports all commands, so it is only for errors."""
         groups = {name: group for name in self._names if (group := self._group(name))}
         return {name: group for name, group in groups.items() if group.get_command(self._context, verb)}
@@ -197,15 +196,15 @@ class _Guess:
         }  # Any typo resembles an abbreviation.
         self._fail(unknown_command_message(typed, names | {name: name for name in self._names}, "ktui"))
 
-    def _fail_in_group(self, group: CommandGroup, typed: str, arguments: Sequence[str]) -> NoReturn:
+    def _fail_in_group(self, group: click.Group, typed: str, arguments: Sequence[str]) -> NoReturn:
         context = click.Context(group, info_name=group.name, parent=self._context)
-        names = {name: name for name in group.commands} | group.aliases
+        names = {name: name for name in group.commands} | getattr(group, "aliases", {})
         message = unknown_command_message(typed, names, context.command_path)
         if not message.endswith("?"):
             message = f"{message.rstrip()} {self._group_hint(group, typed, arguments)}"
         raise click.UsageError(message, context)
 
-    def _group_hint(self, group: CommandGroup, typed: str, arguments: Sequence[str]) -> str:
+    def _group_hint(self, group: click.Group, typed: str, arguments: Sequence[str]) -> str:
         if hint := address_hint(typed):
             return hint
         if (related := _RELATED.get(group.name or "")) in self._owners(typed):

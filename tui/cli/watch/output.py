@@ -36,7 +36,7 @@ def alert_annotations(
     step = shell_step(problem)
     if profile is not None and step.startswith("ktui "):
         step = f"ktui -p {shlex.quote(profile)} {step.removeprefix('ktui ')}"
-    description = "; ".join(filter(None, (describe_effect(problem.effect), problem.reason)))
+    description = "; ".join(filter(None, (describe_effect(problem.impact), problem.reason)))
     return {
         "summary": problem_title(problem),
         "description": safe(description) or problem_title(problem),

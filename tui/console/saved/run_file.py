@@ -13,6 +13,7 @@ from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.console.saved.fingerprint import NO_FINGERPRINT, Fingerprint
 from ktui.tui.console.saved.run import MAX_GROUPS, Run, Sort, SortChoice
 
@@ -136,7 +137,7 @@ def decode_run(saved: SavedRun) -> Run:
         saved.saved_at,
         saved.ended,
         tuple(map(_decode_group, saved.events)),
-        {table: SortChoice(*choice) for table, choice in saved.sorts.items()},
+        {_current_table_name(table): SortChoice(*choice) for table, choice in saved.sorts.items()},
         {text: at for text, at in saved.commands.items() if text.isprintable()},
         Fingerprint(*astuple(saved.fingerprint)) if saved.fingerprint else NO_FINGERPRINT,
     )
@@ -176,3 +177,9 @@ def _decode_entry(saved: _SavedEntry) -> TimelineEntry:
         connector=saved.connector,
         tasks=saved.tasks or (),
     )
+
+
+def _current_table_name(stored: str) -> str:
+    """Return the name of a table, which a file may have saved under an older name of its screen."""
+    screen, slash, tab = stored.partition("/")
+    return OLDER_NAMES.get(screen, screen) + slash + tab

@@ -67,7 +67,8 @@ class ProduceForm(FormScreen):
         """The confirmation message with the record's partition and offset, set after a successful send."""
         topic_state = state.newest.topics.get(topic)
         partitions = topic_state.partition_count if topic_state is not None else None
-        hint = f"To resend a record, select it in Records ({state.key('tail-here')}) and press {state.key('produce')}."
+        records_key = state.key("show-records")
+        hint = f"To resend a record, select it in Records ({records_key}) and press {state.key('produce')}."
         super().__init__(
             "Produce a record",
             _input_specs(

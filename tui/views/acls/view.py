@@ -29,7 +29,7 @@ class AclsView(AccessView[AclEntry]):
             ("NAME", "a literal name, a prefix (ord*) or any name (*)"),
             ("deny", "takes precedence over allow"),
         ),
-        (("add-rule", "create ACLs"), ("delete", "delete the selected ACL")),
+        (("add", "create ACLs"), ("delete", "delete the selected ACL")),
     )
     COLUMNS = acl_rows.ACL_COLUMNS
     SORTS = acl_rows.ACL_SORTS
@@ -65,8 +65,8 @@ class AclsView(AccessView[AclEntry]):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus those that create ACLs and delete the selected ACL."""
-        row_commands = {"delete", "delete-rule"} if self.table.cursor_key is not None else set()
-        return super().offered_commands() | {"add-rule", "make-rule"} | row_commands
+        row_commands = {"delete", "delete-acl"} if self.table.cursor_key is not None else set()
+        return super().offered_commands() | {"add", "create-acl"} | row_commands
 
     def resource_for(self, key: Hashable) -> SelectedAcl | None:
         """Return the ACL of a row."""

@@ -54,7 +54,7 @@ async def balance(app: DialogHost, chosen: Selection) -> None:
     if chosen.is_marked:
         offered["to_brokers"] = ids(broker.id for broker in chosen.resources_as(SelectedBroker))
     full = app.state.problems.of(ProblemKind.DISK_FULL)
-    if any(100 * (problem.effect.used or 0) > DISK_RELIEF_PERCENT for problem in full):
+    if any(100 * (problem.impact.used or 0) > DISK_RELIEF_PERCENT for problem in full):
         offered["below"] = str(DISK_RELIEF_PERCENT)
     await show_change_form(
         app, BalanceDisksOperation(), {}, "Balance disks", offered=offered, make_dialog=_dialog_factory(app)
@@ -101,4 +101,4 @@ def _dialog_factory(app: DialogHost) -> DialogFactory:
 
 
 def _show_progress(app: DialogHost) -> None:
-    app.post_message(Navigate(Location(ScreenName.MOVES)))
+    app.post_message(Navigate(Location(ScreenName.REASSIGNMENTS)))

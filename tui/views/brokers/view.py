@@ -75,7 +75,7 @@ class BrokersView(DetailedTableView):
         (
             ("open", "show the broker's partitions, largest first"),
             ("next-tab", "switch between the table and the placement map"),
-            ("why-here", "find out if the broker is slow, and why"),
+            ("diagnose", "find out if the broker is slow, and why"),
             ("describe", "show the broker's configs and log directories"),
             ("copy", "copy the row, or press twice for only the address"),
             ("history", "show the broker's events"),
@@ -86,11 +86,11 @@ class BrokersView(DetailedTableView):
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "partitions",
         "next-tab": "map",
-        "may-stop": "safe to stop?",
-        "move": "reassign",
+        "safe-to-stop": "safe to stop?",
+        "reassign": "reassign",
         "elect": "elect leaders",
         "balance": "balance",
-        "why-here": "latency",
+        "diagnose": "latency",
         "edit-config": "config",
         "log-levels": "log levels",
         "chart": "chart",
@@ -326,7 +326,7 @@ class BrokersView(DetailedTableView):
         """Return the key bar's commands, with the diagnosis first while a broker is slow."""
         has_slow_broker = any(each.is_slow for each in self.cluster_state.latency.brokers.values())
         keys = {**self.KEYS, "next-tab": "brokers"} if self._map.is_active else self.KEYS
-        return {"why-here": "latency", **keys} if has_slow_broker else keys
+        return {"diagnose": "latency", **keys} if has_slow_broker else keys
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows with the matching columns. After the screen opens, select a newly unhealthy broker."""
@@ -343,7 +343,7 @@ class BrokersView(DetailedTableView):
         down = frozenset(
             broker.id for broker in self.state.snapshot.brokers if broker.state is not BrokerState.UP
         )
-        full = {problem.about.broker for problem in self.state.problems.of(ProblemKind.DISK_FULL)}
+        full = {problem.subject.broker for problem in self.state.problems.of(ProblemKind.DISK_FULL)}
         unhealthy = down | {broker for broker in full if broker is not None}
         if move_cursor and (new := down - self._unhealthy or unhealthy - self._unhealthy):
             self.table.move_to_key(min(new))
@@ -416,7 +416,7 @@ class BrokersView(DetailedTableView):
 
     def selection_for_command(self, command: str) -> Selection:
         """Return the selection. In the map, a reassignment moves the selected topic off the broker."""
-        return self.current_selection() if command == "move" else super().selection_for_command(command)
+        return self.current_selection() if command == "reassign" else super().selection_for_command(command)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

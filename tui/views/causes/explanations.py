@@ -385,14 +385,14 @@ def lag_start_time(facts: GroupFacts, findings: Sequence[Finding]) -> float | No
     """
     known = [finding.since for finding in findings if finding.since is not None]
     unread = [
-        part.unread.at for part in facts.parts if part.unread is not None and part.unread.at is not None
+        part.unread.at for part in facts.partitions if part.unread is not None and part.unread.at is not None
     ]
     return min(known or (at for at in unread if at <= facts.now), default=None) if findings else None
 
 
 def pending_diagnosis_message(facts: GroupFacts) -> str:
     """Return the message shown while the group is still being observed, with its lag and the time remaining."""
-    lag = sum(part.lag for part in facts.parts)
+    lag = sum(part.lag for part in facts.partitions)
     backlog = f"{counted(lag, 'record')} {_waiting_phrase(lag)}. " if lag else ""
     return f"{backlog}The diagnosis will be ready within {age(max(1.0, MAX_INSPECTION_S - facts.watched_s))}."
 
@@ -413,7 +413,7 @@ def no_cause_message(facts: GroupFacts) -> str:
 def _no_cause_summary(facts: GroupFacts) -> str:
     if messages := [*filter(None, (_lag_message(facts), uncommitted_partitions_message(facts)))]:
         return " ".join(messages)
-    if all(part.committed is None for part in facts.parts):
+    if all(part.committed is None for part in facts.partitions):
         return (
             _unmatched_subscription_message(facts)
             or "The group has no committed offsets on topics that you can describe."
@@ -425,18 +425,18 @@ def _no_cause_summary(facts: GroupFacts) -> str:
 def _memberless_message(facts: GroupFacts, backlog: str) -> str:
     if not uses_manual_assignment(facts):
         return f"The group has no members, and {backlog}."
-    stalled = next((part for part in facts.parts if is_stalled(part, facts.now)), None)
+    stalled = next((part for part in facts.partitions if is_stalled(part, facts.now)), None)
     stall = "" if stalled is None else f" Commits have stopped on {safe(stalled.topic)}-{stalled.index}."
     return f"The consumers commit without joining the group, and {backlog}.{stall}"
 
 
 def _lag_message(facts: GroupFacts) -> str | None:
     """Describe the lag of the partitions in which the group has a position, or return None if there is none."""
-    lag = sum(part.lag for part in facts.parts)
+    lag = sum(part.lag for part in facts.partitions)
     backlog = f"{counted(lag, 'record')} {_waiting_phrase(lag)}"
     if lag and facts.is_empty:
         return _memberless_message(facts, backlog)
-    is_one_short = all(part.lag <= 1 for part in facts.parts) and is_off_by_one(facts)
+    is_one_short = all(part.lag <= 1 for part in facts.partitions) and is_off_by_one(facts)
     if is_one_short and rests_off_by_one(facts):
         return (
             "The consumers seem to commit the offset of the last processed record instead of the next one: every"
@@ -447,7 +447,7 @@ def _lag_message(facts: GroupFacts) -> str | None:
         return f"It is unknown why {backlog}."
     if lag and is_inconclusive(facts):
         return f"The group was not observed for long enough to tell why {backlog}."
-    if paused := next((part for part in facts.parts if has_paused(part, facts.now)), None):
+    if paused := next((part for part in facts.partitions if has_paused(part, facts.now)), None):
         where = f"{safe(paused.topic)}-{paused.index}"
         for_s = facts.now - (paused.stalled_since(facts.now) or 0.0)
         # If the producer's clock is slightly ahead, off-by-one commits seem to precede their records.
@@ -461,7 +461,7 @@ def _lag_message(facts: GroupFacts) -> str | None:
         return f"The cause is still unknown. {stall}{either}"
     if lag:
         return f"No cause was found. The group is consuming, and {backlog}."
-    if facts.is_awaited or any(part.committed is not None and part.end is None for part in facts.parts):
+    if facts.is_awaited or any(part.committed is not None and part.end is None for part in facts.partitions):
         return "The lag is unknown: a broker did not return the offsets."
     if facts.is_partial:
         return "The lag is unknown: you are not authorized to describe all of the group's topics."
@@ -504,7 +504,7 @@ def uncommitted_partitions_message(facts: GroupFacts) -> str | None:
     """Return a caveat about non-empty partitions without committed offsets, or None if there are none."""
     assigned = [
         part.key
-        for part in facts.parts
+        for part in facts.partitions
         if part.committed is None and part.begins_at is None and (part.end or 0) > (part.start or 0)
     ]
     config = "share.auto.offset.reset" if facts.is_share_group else "auto.offset.reset"

@@ -202,7 +202,7 @@ class CausesView(PageTabView, DetailedTableView):
 
     def _committed_offset(self, finding: Finding) -> int | None:
         """Return the group's committed offset for a finding's partition, or None if it is unknown."""
-        parts = () if self._diagnosis is None else self._diagnosis.facts.parts
+        parts = () if self._diagnosis is None else self._diagnosis.facts.partitions
         key = (finding.topic, finding.partition)
         return next((part.committed for part in parts if (part.topic, part.index) == key), None)
 
@@ -284,7 +284,7 @@ class CausesView(PageTabView, DetailedTableView):
             return no_cause_message(diagnosis.facts)
         problems = self.state.problems.problems
         known = ", ".join(
-            problem_title(problem) for problem in problems if problem.about.group == self._group
+            problem_title(problem) for problem in problems if problem.subject.group == self._group
         )
         pending = "Inspecting the group…" if diagnosis is None else pending_diagnosis_message(diagnosis.facts)
         return f"Known so far: {known}. {pending}" if known else pending
@@ -314,8 +314,8 @@ class CausesView(PageTabView, DetailedTableView):
         return partition_subject(next(found, None)).within(Kind.GROUP, self._group)
 
     def location_for_command(self, command: str) -> Location | None:
-        """Return the records that the selected cause points to for `tail-here`."""
-        if command == "tail-here" and (finding := self._selected_finding) is not None:
+        """Return the records that the selected cause points to for `show-records`."""
+        if command == "show-records" and (finding := self._selected_finding) is not None:
             location = self._location_of(finding)
             if location is not None and location.screen == ScreenName.TAIL:
                 return location

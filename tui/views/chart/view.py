@@ -30,7 +30,7 @@ from ktui.widgets.charts.chart_data import ChartData
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
-_SPAN_STEPS: Final = {"shorter": -1, "longer": 1}
+_SPAN_STEPS: Final = {"zoom-in": -1, "zoom-out": 1}
 _BEFORE_CHANGE_S: Final = 30
 
 
@@ -47,17 +47,17 @@ class ChartView(View):
         ),
         (
             ("open", "show the topic's records from the cursor's time"),
-            ("shorter", "show a shorter time range"),
-            ("longer", "show a longer time range"),
+            ("zoom-in", "show a shorter time range"),
+            ("zoom-out", "show a longer time range"),
             ("next-tab", "switch between messages and bytes"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "records",
-        "shorter": "shorter",
-        "longer": "longer",
+        "zoom-in": "shorter",
+        "zoom-out": "longer",
         "next-tab": "bytes, messages",
-        "break-down": "break down",
+        "split-chart": "break down",
         "export": "export",
     }
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -237,9 +237,9 @@ class ChartView(View):
     def offered_commands(self) -> frozenset[str]:
         offered = super().offered_commands() | {
             "next-tab",
-            "shorter",
-            "longer",
-            "break-down",
+            "zoom-in",
+            "zoom-out",
+            "split-chart",
             "export",
             "copy",
         }
@@ -254,9 +254,9 @@ class ChartView(View):
                     if self._measure is ThroughputMeasure.MESSAGES
                     else ThroughputMeasure.MESSAGES
                 )
-            case "shorter" | "longer":
+            case "zoom-in" | "zoom-out":
                 self._span = min(len(self._spans) - 1, max(0, self._span + _SPAN_STEPS[name]))
-            case "break-down":
+            case "split-chart":
                 self._toggle_breakdown()
             case "export":
                 self.post_message(ShowNotification(self._export()))

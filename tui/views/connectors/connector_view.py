@@ -87,15 +87,15 @@ class ConnectorView(TabbedView):
         (
             ("restart-connector", "restart the failed connector or tasks"),
             ("next-tab", "switch to the trace, topics, offsets or configuration"),
-            ("connected", "go to the connector's consumer group"),
+            ("related", "go to the connector's consumer group"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "restart-connector": "restart failed",
         "open": "open",
         "next-tab": "next tab",
-        "connected": "group",
-        "tail-here": "records",
+        "related": "group",
+        "show-records": "records",
     }
 
     def __init__(self, state: ConsoleState) -> None:
@@ -193,7 +193,7 @@ class ConnectorView(TabbedView):
                 return page_rows.topic_rows(connector, response or (), state.snapshot.topics, matches)
             case ConnectorTab.OFFSETS if self._shows_group_offsets:
                 return group_rows.partition_rows(
-                    () if self._group_detail is None else self._group_detail.parts or (),
+                    () if self._group_detail is None else self._group_detail.partitions or (),
                     matches,
                     offline=offline_in(self._group_detail, state.snapshot.topics),
                 )

@@ -23,7 +23,7 @@ def state_cell(connector: Connector) -> TextRun:
     """
     if connector.state != FAILED and connector.failed:
         return TextRun(f"{counted(len(connector.failed), 'task')} failed", Tone.BAD)
-    if connector.gone and connector.state != FAILED:
+    if connector.departed_workers and connector.state != FAILED:
         return TextRun("worker gone", Tone.BAD)
     return state_run(connector.state)
 

@@ -67,15 +67,15 @@ class ConnectorListView(DetailedTableView):
         (
             ("open", "show the tasks, trace, topics, offsets and configuration"),
             ("restart-connector", "restart the failed connector or tasks"),
-            ("connected", "go to the connector's consumer group"),
+            ("related", "go to the connector's consumer group"),
             ("delete", "delete the connector"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "restart-connector": "restart failed",
         "open": "open",
-        "connected": "group",
-        "schema-here": "schemas",
+        "related": "group",
+        "show-schema": "schemas",
     }
     COLUMNS = rows.COLUMNS
     SORTS = rows.SORTS
@@ -163,7 +163,7 @@ class ConnectorListView(DetailedTableView):
         offered = (
             super().offered_commands()
             | create
-            | ({"schema-here"} if self.state.settings.schema_registry else set())
+            | ({"show-schema"} if self.state.settings.schema_registry else set())
         )
         return offered if connector is None else offered | CONNECTOR_COMMANDS | {"open"}
 
@@ -172,10 +172,10 @@ class ConnectorListView(DetailedTableView):
         return connector_priority_keys(self._selected_connector(), self.KEYS)
 
     def location_for_command(self, command: str) -> Location | None:
-        """Return the list of all schemas for `schema-here`, and the default for other commands."""
+        """Return the list of all schemas for `show-schema`, and the default for other commands."""
         return (
             Location(ScreenName.SCHEMAS)
-            if command == "schema-here"
+            if command == "show-schema"
             else super().location_for_command(command)
         )
 

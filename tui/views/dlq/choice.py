@@ -56,7 +56,7 @@ class DeadLetterTopics(TopicsView):
         return super().empty_text(model)
 
     def offered_commands(self) -> frozenset[str]:
-        return super().offered_commands() - {"internal", "problems-only"}
+        return super().offered_commands() - {"internal", "only-problems"}
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

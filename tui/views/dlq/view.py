@@ -295,9 +295,9 @@ class DeadLettersView(DetailedTableView):
         return offered if self._selected_dead_letter() is None else offered | {"open", "send-back"}
 
     def location_for_command(self, command: str) -> Location | None:
-        """Return the location of the selected dead letter's record for `tail-here`, or None in any other case."""
+        """Return the location of the selected dead letter's record for `show-records`, or None in any other case."""
         dead_letter = None if self._cause_id is None else self._selected_dead_letter()
-        if dead_letter is None or command != "tail-here":
+        if dead_letter is None or command != "show-records":
             return super().location_for_command(command)
         return Location(
             ScreenName.TAIL, self._topic, f"partition={dead_letter.id[0]}", start=f"+{dead_letter.id[1]}"
@@ -349,7 +349,7 @@ class DeadLettersView(DetailedTableView):
             Navigate(
                 Location(SCREEN, self._topic, str(event.key))
                 if self._cause_id is None
-                else self.location_for_command("tail-here") or Location(ScreenName.TAIL, self._topic)
+                else self.location_for_command("show-records") or Location(ScreenName.TAIL, self._topic)
             )
         )
 

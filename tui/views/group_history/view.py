@@ -45,7 +45,7 @@ _DURATION_FACTOR: Final = 100.0
 The log of a busy coordinator takes seconds to read.
 """
 _DEFAULT_SPAN_INDEX: Final = 2
-_SPAN_STEPS: Final = {"shorter": -1, "longer": 1}
+_SPAN_STEPS: Final = {"zoom-in": -1, "zoom-out": 1}
 _MS: Final = timedelta(milliseconds=1)
 _CHART_HEIGHT_SHARE: Final = 0.35
 """The share of the terminal's height used for the lag chart."""
@@ -63,16 +63,16 @@ class GroupHistoryView(PageTabView, TableScreen):
             ("MEMBERS", "the number of members after the event"),
         ),
         (
-            ("why-here", "find out why the group is lagging"),
-            ("shorter", "show a shorter time range"),
-            ("longer", "show a longer time range"),
+            ("diagnose", "find out why the group is lagging"),
+            ("zoom-in", "show a shorter time range"),
+            ("zoom-out", "show a longer time range"),
             ("refresh", "reload the history"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "why-here": "diagnose lag",
-        "shorter": "zoom in",
-        "longer": "zoom out",
+        "diagnose": "diagnose lag",
+        "zoom-in": "zoom in",
+        "zoom-out": "zoom out",
     }
 
     def __init__(self, state: ConsoleState) -> None:
@@ -166,7 +166,7 @@ class GroupHistoryView(PageTabView, TableScreen):
         if history is not None and history.past.whole_from is not None:
             lines = rows.history_lag_chart(history, self.state.times, size)
         elif history is not None and detail is not None:
-            lines = observed_lag_chart(detail.past, self.state.times, size)
+            lines = observed_lag_chart(detail.lag_history, self.state.times, size)
         self._chart_panel.display = bool(lines)
         self._chart_panel.show(lines)
 
@@ -205,7 +205,7 @@ class GroupHistoryView(PageTabView, TableScreen):
         )
 
     def offered_commands(self) -> frozenset[str]:
-        return super().offered_commands() | {"shorter", "longer", "copy", "filter"}
+        return super().offered_commands() | {"zoom-in", "zoom-out", "copy", "filter"}
 
     def run_command(self, name: str) -> None:
         """Handle `shorter` and `longer` by changing the time range and recomputing the history."""

@@ -31,7 +31,7 @@ def _is_stuck(chosen: Selection, groups: GroupsSnapshot) -> bool:
     if group is None:
         return False
     detail = groups.details.get(group.name)
-    parts = () if detail is None else detail.parts or ()
+    parts = () if detail is None else detail.partitions or ()
     stalled = {(part.topic, part.index) for part in parts if part.status is LagStatus.STALLED}
     selected = {(topic, index) for topic, indexes in chosen.partitions.items() for index in indexes}
     return bool(group.record or (selected and selected <= stalled))

@@ -59,27 +59,27 @@ def group_lines(
 
     Returns no lines while the group's offsets are unknown.
     """
-    if not detail.parts:
+    if not detail.partitions:
         return ()
-    members = "" if detail.seen is None else f", {counted(len(detail.seen.members), 'member')}"
-    counts = f"  {counted(len(detail.parts), 'partition')}{members}"
+    members = "" if detail.description is None else f", {counted(len(detail.description.members), 'member')}"
+    counts = f"  {counted(len(detail.partitions), 'partition')}{members}"
     title = heading((TextRun(safe(detail.name), Tone.TITLE), TextRun(counts, Tone.MUTED)), width)
     messages = (
         *lag_advice(detail, options.keymap, offline),
         *offset_warnings(
-            detail.parts, options.kept_for, group_type=options.group_type, uncommitted=detail.uncommitted
+            detail.partitions, options.kept_for, group_type=options.group_type, uncommitted=detail.uncommitted
         ),
     )
     wrapped = [(_INDENT, *line) for message in messages for line in wrap_line(message, width - _INDENT_WIDTH)]
     available_height = max(1, height - 1 - len(wrapped))
     table = _partition_table(
-        detail.parts, available_height, offline, max(_MAX_NAME_WIDTH, width - _BESIDE_NAME_WIDTH)
+        detail.partitions, available_height, offline, max(_MAX_NAME_WIDTH, width - _BESIDE_NAME_WIDTH)
     )
     table_width = max(map(cell_width, table)) + _GAP
     size = LagChartSize(width - table_width, min(available_height - 1, _MAX_CHART_HEIGHT), options.glyphs)
     chart: Sequence[Line] = ()
     if size.width >= _MIN_CHART_WIDTH and size.height >= _MIN_CHART_HEIGHT and is_behind(detail):
-        chart = observed_lag_chart(detail.past, options.times, size)
+        chart = observed_lag_chart(detail.lag_history, options.times, size)
     return (title, *wrapped, *join_side_by_side(table, chart, table_width))
 
 

@@ -79,7 +79,7 @@ def summary_lines(
     format_state: Callable[[str | None], TextRun] = console_state_cell,
 ) -> tuple[Line, ...]:
     """Return two lines with a group's state and lag, followed by its topology, warnings and any missing data."""
-    description = None if detail is None else detail.seen
+    description = None if detail is None else detail.description
     assignor = (
         f"   assignor {safe(description.assignor)}"
         if description is not None and description.assignor
@@ -97,7 +97,7 @@ def summary_lines(
         _lag_line(detail, offline, is_stale=is_stale),
         *_topology_lines(None if description is None else description.topology),
         *offset_warnings(
-            () if detail is None else detail.parts or (),
+            () if detail is None else detail.partitions or (),
             kept_for,
             group_type=group.type,
             uncommitted=() if detail is None else detail.uncommitted,
@@ -115,9 +115,9 @@ def summary_lines(
 
 def _lag_line(detail: GroupDetail | None, offline: Offline, *, is_stale: bool) -> Line:
     """Return the line with a group's time lag, lag, trend and status."""
-    if detail is not None and detail.parts == () and not detail.is_partial and not is_stale:
+    if detail is not None and detail.partitions == () and not detail.is_partial and not is_stale:
         return (TextRun("no committed offsets", Tone.MUTED),)
-    lag = None if detail is None or not detail.parts else detail.lag
+    lag = None if detail is None or not detail.partitions else detail.lag
     if offline and not is_stale:  # The other figures would describe only the remaining partitions.
         lag_runs = TextRun("lag ", Tone.MUTED), total_lag_cell(detail, offline)
         return (*lag_runs, TextRun("   status ", Tone.MUTED), offline_count_cell(offline))

@@ -67,8 +67,8 @@ class GroupView(PageTabView, TabbedView):
         ),
         (
             ("next-tab", "switch to members, configs, lag causes or history"),
-            ("why-here", "find out why the group is lagging"),
-            ("tail-here", "show records, starting at the committed offset"),
+            ("diagnose", "find out why the group is lagging"),
+            ("show-records", "show records, starting at the committed offset"),
             ("reset-offsets", "reset the group's offsets"),
             ("edit-config", "edit a config of the group"),
             ("export", "save the offsets to a CSV file"),
@@ -76,12 +76,12 @@ class GroupView(PageTabView, TabbedView):
     )
 
     KEYS: ClassVar[Mapping[str, str]] = {
-        "why-here": "diagnose",
+        "diagnose": "diagnose",
         "history": "history",
-        "tail-here": "next records",
+        "show-records": "next records",
         "reset-offsets": "reset offsets",
         "next-tab": "next tab",
-        "connected": "connector",
+        "related": "connector",
         "open": "topic",
         "filter": "filter",
         "export": "save offsets",
@@ -148,10 +148,10 @@ class GroupView(PageTabView, TabbedView):
         if detail is None:
             return EMPTY_MODEL
         if self.tab == GroupTab.MEMBERS:
-            members = detail.seen.members if detail.seen is not None else ()
+            members = detail.description.members if detail.description is not None else ()
             self._members = {member.id: member for member in members}
             return TupleModel(group_rows.member_rows(members, matches))
-        parts = group_rows.sort_lagging_first(detail.parts or ())
+        parts = group_rows.sort_lagging_first(detail.partitions or ())
         group = self.state.groups.by_name.get(detail.name)
         is_stale = group is not None and self.state.groups.is_stale(group)
         return group_rows.GroupPartitionRows(
@@ -178,17 +178,19 @@ class GroupView(PageTabView, TabbedView):
             )
             return f"Group {name} does not exist, or you are not authorized to describe it.{hint}"
         is_replay = self.state.player is not None
-        if detail is None or (detail.seen is None and detail.parts is None and not detail.reason):
+        if detail is None or (detail.description is None and detail.partitions is None and not detail.reason):
             return "The recording has no data for this group yet." if is_replay else "Loading…"
-        if is_replay and self.tab == GroupTab.MEMBERS and detail.seen is None and not detail.reason:
+        if is_replay and self.tab == GroupTab.MEMBERS and detail.description is None and not detail.reason:
             return "The recording has no members for this group at this point."
         if not self.name_filter.is_empty:
             return self.name_filter.no_match_message
         if self.tab == GroupTab.MEMBERS:
             return (
-                "The group has no members." if detail.seen is not None else "The members could not be read."
+                "The group has no members."
+                if detail.description is not None
+                else "The members could not be read."
             )
-        return "No committed offsets." if detail.parts is not None else "The offsets could not be read."
+        return "No committed offsets." if detail.partitions is not None else "The offsets could not be read."
 
     def wanted_groups(self) -> GroupInterest:
         """Return a request to poll the group list and this group."""
@@ -208,8 +210,8 @@ class GroupView(PageTabView, TabbedView):
         if self.tab != GroupTab.MEMBERS and self.table.cursor_key is not None:
             offered |= {"open", "delete-offsets"} if self.tab == GroupTab.PARTITIONS else {"open"}
         if self._group is None:  # Its configs and its history can outlive it.
-            offered -= {"why-here", *IRREVERSIBLE}
-        return offered | {"export"} if self._detail is not None and self._detail.parts else offered
+            offered -= {"diagnose", *IRREVERSIBLE}
+        return offered | {"export"} if self._detail is not None and self._detail.partitions else offered
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels for the active tab."""
@@ -244,7 +246,7 @@ class GroupView(PageTabView, TabbedView):
         """Handle tab switching, and export the group's offsets to a CSV file for `export`."""
         super().run_command(name)
         if name == "export" and self._detail is not None:
-            message = export_offsets(self.subject, self._detail.parts or (), self.state.now())
+            message = export_offsets(self.subject, self._detail.partitions or (), self.state.now())
             if self._detail.is_partial:
                 message += ". Offsets on topics that you cannot describe are omitted."
             self.post_message(ShowNotification(message))
@@ -260,11 +262,11 @@ class GroupView(PageTabView, TabbedView):
             self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0], partition=event.key[1])))
 
     def location_for_command(self, command: str) -> Location | None:
-        """Return the selected partition's records from the committed offset for `tail-here`."""
-        if command != "tail-here":
+        """Return the selected partition's records from the committed offset for `show-records`."""
+        if command != "show-records":
             return super().location_for_command(command)
         key = self.table.cursor_key
-        parts = self._detail.parts if self._detail is not None else None
+        parts = self._detail.partitions if self._detail is not None else None
         part = next((part for part in parts or () if (part.topic, part.index) == key), None)
         return None if part is None else unread_records(part)
 

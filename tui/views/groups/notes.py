@@ -143,7 +143,7 @@ def lag_advice(
 
     The advice is omitted if `keymap` is None, as it is in a replay.
     """
-    diagnose_key = key_text(BY_NAME["why-here"], keymap or {})
+    diagnose_key = key_text(BY_NAME["diagnose"], keymap or {})
     if offline:
         yield _offline_advice(detail, len(offline), None if keymap is None else diagnose_key)
         return

@@ -143,7 +143,7 @@ def group_row(
 ) -> Row:
     """Return the table row for a group. `detail` is None until the group has been polled."""
     is_stale = view.is_stale(group)
-    lag = None if detail is None or not detail.parts else detail.lag
+    lag = None if detail is None or not detail.partitions else detail.lag
     status = offline_count_cell(offline) if offline else group_status_cell(group, detail)
     if problems is not None and status.tone is not Tone.MUTED and not offline:
         status = toned_status(status, problem_tones(problems).get(group.name))
@@ -160,7 +160,7 @@ def group_row(
         "behind": time_lag_cell(detail),
         "lag": total_lag_cell(detail, offline),
         "trend": trend,
-        "past": lag_history_cell(() if detail is None else detail.past, spark_width),
+        "past": lag_history_cell(() if detail is None else detail.lag_history, spark_width),
         "reads": consumed,
         "written": produced,
         "left": catch_up,
@@ -178,9 +178,9 @@ def group_status_cell(group: GroupListing, detail: GroupDetail | None) -> TextRu
     Kafka's own group state is shown instead during a rebalance, and when there is no lag status to report.
     """
     state = console_state_cell(group_state(group, detail))
-    if state.tone is not Tone.MUTED or detail is None or not detail.parts:
+    if state.tone is not Tone.MUTED or detail is None or not detail.partitions:
         return state
-    if all(part.committed is None for part in detail.parts):
+    if all(part.committed is None for part in detail.partitions):
         return state if detail.is_partial else TextRun("no commits", Tone.MUTED)
     status = status_cell(detail)
     return state if status.text in ("", READING, NO_MEMBERS) else status

@@ -59,7 +59,7 @@ class GroupListView(DetailedTableView):
         ),
         (
             ("open", "show the group's partitions and members"),
-            ("why-here", "find out why the group is lagging"),
+            ("diagnose", "find out why the group is lagging"),
             ("reset-offsets", "reset the group's offsets"),
             ("describe", "show the group's configs"),
             ("delete", "delete the group, or all marked groups"),
@@ -67,7 +67,7 @@ class GroupListView(DetailedTableView):
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "open",
-        "why-here": "diagnose",
+        "diagnose": "diagnose",
         "reset-offsets": "reset offsets",
         "filter": "filter",
         "sort": "sort",

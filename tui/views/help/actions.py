@@ -9,7 +9,7 @@ from ktui.tui.actions.command import Command, HelpGroup
 from ktui.tui.actions.commands import BY_NAME, COMMANDS, how_to_run
 from ktui.tui.views.help_page import HelpPage
 
-_EVERYWHERE: Final = ("create", "export", "pause", "refresh", "last-screen", "command")
+_EVERYWHERE: Final = ("create", "export", "pause", "refresh", "last-screen", "cmd")
 """The commands of every screen that are worth listing. A search finds the others."""
 
 

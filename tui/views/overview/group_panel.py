@@ -263,7 +263,7 @@ def _unmeasured_groups(facts: OverviewFacts) -> Iterator[str]:
     are_all_up = count_brokers_up(facts.snapshot) == len(facts.snapshot.brokers)
     for group in groups.listed[:MAX_POLLED_GROUPS]:
         detail = groups.details.get(group.name)
-        parts = () if are_all_up or detail is None else detail.parts or ()
+        parts = () if are_all_up or detail is None else detail.partitions or ()
         if groups.is_stale(group) or any(part.end is None and part.committed is not None for part in parts):
             yield group.name
 
@@ -288,14 +288,14 @@ def _no_lag_reason(facts: OverviewFacts) -> str:
     if any(map(groups.is_stale, groups.listed[:MAX_POLLED_GROUPS])):
         return "lag unknown: coordinator unavailable"
     details = [groups.details.get(group.name) for group in groups.listed[:MAX_POLLED_GROUPS]]
-    if any(detail is None or (detail.parts is None and detail.reason is None) for detail in details):
+    if any(detail is None or (detail.partitions is None and detail.reason is None) for detail in details):
         return "loading…" if are_all_up else "lag unknown"
     if any(detail is not None and detail.is_partial for detail in details):
         return "lag unknown: requires Describe on Topic"
-    if any(detail is not None and detail.parts is None for detail in details):
+    if any(detail is not None and detail.partitions is None for detail in details):
         return "offsets could not be read"
     has_committed = any(
-        part.committed is not None for detail in details if detail for part in detail.parts or ()
+        part.committed is not None for detail in details if detail for part in detail.partitions or ()
     )
     if has_committed and not any(has_members(detail) for detail in details if detail):
         return NO_MEMBERS

@@ -50,7 +50,7 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
     if worst is None:
         return _no_problems_panel(facts, width)
     tone = SEVERITY_TONE[worst.severity]
-    broker_id = worst.about.broker if _is_broker_down(worst) else None
+    broker_id = worst.subject.broker if _is_broker_down(worst) else None
     broker = None if broker_id is None else facts.snapshot.broker(broker_id)
     words = _panel_title(facts, worst, broker, width - _TITLE_MARGIN)
     note = _duration_note(facts, worst)
@@ -98,9 +98,9 @@ def _essential_rows(
 def _node_row(problem: Problem, width: int) -> PanelRow:
     """Return the row of a node that is down, with as much of its impact as fits."""
     title = f"{SEVERITY_SIGN[problem.severity]} {problem_title(problem)}   "
-    effect = TextRun(short_effect(problem.effect, width - text_width(title)))
+    impact = TextRun(short_effect(problem.impact, width - text_width(title)))
     return PanelRow(
-        (TextRun(title, SEVERITY_TONE[problem.severity]), effect),
+        (TextRun(title, SEVERITY_TONE[problem.severity]), impact),
         RowLink(problem_location(problem), problem.key),
     )
 
@@ -118,7 +118,7 @@ def _is_broker_down(problem: Problem) -> bool:
 
 def _panel_title(facts: OverviewFacts, worst: Problem, broker: Broker | None, width: int) -> str:
     """Return the worst problem's title, or describe the absence of `broker` if one is given."""
-    if broker is None and worst.about.broker is not None:  # Its headline may give only the impact.
+    if broker is None and worst.subject.broker is not None:  # Its headline may give only the impact.
         return fit_problem_title(worst, width)
     if broker is None:
         return headline(worst, facts.times, facts.now, width)
@@ -145,9 +145,9 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
     """
     is_partial_view = worst.next is SuggestedAction.ADD_LISTENER
     has_left_isrs = worst.kind is ProblemKind.BROKER_NOT_RESPONDING and any(
-        each.explained_by == worst.key and each.effect.partitions for each in facts.problems.problems
+        each.explained_by == worst.key and each.impact.partitions for each in facts.problems.problems
     )
-    has_losses = worst.effect.partitions or has_left_isrs
+    has_losses = worst.impact.partitions or has_left_isrs
     if worst.kind is ProblemKind.CLUSTER_UNREACHABLE or is_partial_view or not has_losses:
         for index, line in enumerate(impact_lines(worst, facts.snapshot, facts.times, width)):
             yield PanelRow(line, RowLink(problem_location(worst), index))
@@ -155,7 +155,7 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
     for level, lines in groupby(loss_lines(facts.damage, width, facts.problems.problems), itemgetter(0)):
         for index, (_, line) in enumerate(lines):
             yield PanelRow(line, None if index else RowLink(PROBLEMS, level))
-    if stalls := describe_effect(ProblemImpact(may_stall=worst.effect.may_stall)):
+    if stalls := describe_effect(ProblemImpact(may_stall=worst.impact.may_stall)):
         yield PanelRow((TextRun(stalls, Tone.WARN),), RowLink(PROBLEMS, "stalls"))
 
 

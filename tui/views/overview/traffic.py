@@ -191,8 +191,8 @@ def largest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 def recent_activity_changes(rates: RatesSnapshot, which: str | None, now: float) -> list[ActivityChange]:
     """Return the topics that went idle in the last day, or became active in the last 15 minutes, newest first.
 
-    `which` is `stopped` or `began`. Any other value gives an empty list.
+    `which` is `stopped` or `started`. Any other value gives an empty list.
     """
-    changes = {"stopped": rates.stopped, "began": rates.began}.get(which or "", ())
+    changes = {"stopped": rates.stopped, "started": rates.began}.get(which or "", ())
     shown_s = STOP_SHOWN_S if which == "stopped" else SHOWN_S
     return [change for change in changes if abs(now - change.at) < shown_s]

@@ -80,7 +80,7 @@ class OverviewView(View):
         "create": "new topic",
         "chart": "chart",
         "elect": "elect leaders",
-        "schema-here": "schemas",
+        "show-schema": "schemas",
     }
 
     def __init__(self, state: ConsoleState) -> None:
@@ -115,7 +115,7 @@ class OverviewView(View):
         """Return the read failures, except those of a node whose outage the panels already show."""
         problems = self.state.problems
         down = problems.of(ProblemKind.BROKER_MISSING, ProblemKind.BROKER_NOT_RESPONDING)
-        brokers = {problem.about.broker for problem in down} - {None}
+        brokers = {problem.subject.broker for problem in down} - {None}
         groups = group_by_cause([fault for fault in super().faults() if fault.broker not in brokers])
         if problems.of(ProblemKind.ZOOKEEPER_UNREACHABLE):
             groups = [group for group in groups if not any(map(is_zookeeper_outage, group))]
@@ -223,9 +223,9 @@ class OverviewView(View):
 
     def location_for_command(self, command: str) -> Location | None:
         """Return the location that `command` opens from the selected row, or None to use the default."""
-        if command == "schema-here":
+        if command == "show-schema":
             return Location(ScreenName.SCHEMAS)
-        if command == "why-here" and (row := self._suggested_commands().get(command)) is not None:
+        if command == "diagnose" and (row := self._suggested_commands().get(command)) is not None:
             return Location(ScreenName.WHY, row.place.subject)
         return super().location_for_command(command)
 
@@ -233,9 +233,9 @@ class OverviewView(View):
         """Return the row's keys, except those that the health panel offers, which work from every row."""
         targets = dict(super()._key_targets(subject))
         targets.pop("elect-unclean", None)
-        is_group = "why-here" in targets and targets["why-here"].kind is Kind.GROUP
-        if not is_group and (row := self._suggested_commands().get("why-here")) is not None:
-            targets["why-here"] = Ref(Kind.GROUP, str(row.place.subject))
+        is_group = "diagnose" in targets and targets["diagnose"].kind is Kind.GROUP
+        if not is_group and (row := self._suggested_commands().get("diagnose")) is not None:
+            targets["diagnose"] = Ref(Kind.GROUP, str(row.place.subject))
         return targets
 
     def _current_subject(self) -> Subject:
@@ -273,10 +273,10 @@ class OverviewView(View):
         return ()
 
     def offered_commands(self) -> frozenset[str]:
-        offered = super().offered_commands() - {"schema-here"}
+        offered = super().offered_commands() - {"show-schema"}
         return offered.union(
             ("open", "next-tab", "previous-tab", "copy"),
-            ("schema-here",) if self.state.settings.schema_registry else (),
+            ("show-schema",) if self.state.settings.schema_registry else (),
             ("balance",) if any(self.state.problems.of(ProblemKind.DISK_FULL)) else (),
             offline_commands(self.state.snapshot),
             self._suggested_commands(),

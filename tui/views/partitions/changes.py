@@ -86,14 +86,16 @@ async def move(app: DialogHost, chosen: Selection) -> None:
     title = f"Reassign {counted(count, 'partition') if count else 'partitions'}"
     if broker is not None and not (count or broker.topic):
         is_full = any(
-            problem.about.broker == broker.id for problem in app.state.problems.of(ProblemKind.DISK_FULL)
+            problem.subject.broker == broker.id for problem in app.state.problems.of(ProblemKind.DISK_FULL)
         )
         if found := await asyncio.to_thread(
             largest_movable_topic, app.state.newest, broker.id, is_full=is_full
         ):
             offered["topics"] = safe(found[0])
             title += f": the largest movable topic uses {size(found[1])} on this broker"
-    dialog = partial(_dialog, show_progress=lambda: app.post_message(Navigate(Location(ScreenName.MOVES))))
+    dialog = partial(
+        _dialog, show_progress=lambda: app.post_message(Navigate(Location(ScreenName.REASSIGNMENTS)))
+    )
     finish = partial(_resolve, app)
     await show_change_form(
         app, ReassignOperation(), fixed_values, title, offered=offered, finish=finish, make_dialog=dialog

@@ -265,8 +265,8 @@ class PartitionTableView(TableView):
             self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0], partition=event.key[1])))
 
     def location_for_command(self, command: str) -> Location | None:
-        """Return the records of only the selected partition for `tail-here`, if the filter names it."""
-        if command == "tail-here" and isinstance(key := self.table.cursor_key, tuple):
+        """Return the records of only the selected partition for `show-records`, if the filter names it."""
+        if command == "show-records" and isinstance(key := self.table.cursor_key, tuple):
             is_abbreviated = not (
                 self._query.is_literal or self._query.is_compound or self.name_filter.is_inverse
             )
@@ -304,13 +304,13 @@ class PartitionsView(PartitionTableView):
         ),
         (
             ("open", "open the partition's topic"),
-            ("problems-only", "show only unhealthy partitions"),
+            ("only-problems", "show only unhealthy partitions"),
             ("elect", "elect preferred leaders"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "open": "open", "elect-unclean": "unclean election", "filter": "filter", "problems-only": "problems",
-        "sort": "sort", "elect": "elect", "move": "reassign",
+        "open": "open", "elect-unclean": "unclean election", "filter": "filter", "only-problems": "problems",
+        "sort": "sort", "elect": "elect", "reassign": "reassign",
     }  # fmt: skip
     _HAS_PROBLEM_TOGGLE = True
 
@@ -352,15 +352,15 @@ class PartitionsView(PartitionTableView):
     def _non_preferred_hint(self) -> str:
         if not (count := self.state.snapshot.topics.health.not_preferred_leader):
             return ""
-        steps = f"press {self.state.key('problems-only')} and type /is:{NON_PREFERRED_STATE}"
+        steps = f"press {self.state.key('only-problems')} and type /is:{NON_PREFERRED_STATE}"
         return f"\nTo list {counted(count, 'non-preferred leader')}, {steps}."
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including the toggle for unhealthy partitions."""
-        return super().offered_commands() | {"problems-only"}
+        return super().offered_commands() | {"only-problems"}
 
     def run_command(self, name: str) -> None:
-        if name == "problems-only":
+        if name == "only-problems":
             self._problems_only = not self._problems_only
             self.rebuild_from_start()
         else:
@@ -377,14 +377,14 @@ class BrokerPartitionsView(PageTabView, PartitionTableView):
             ("next-tab", "switch to the broker's configs or log levels"),
             ("leaders-only", "show only the partitions that this broker leads"),
             ("out-of-sync", "show only this broker's out-of-sync replicas"),
-            ("move", "reassign this topic or the marked partitions elsewhere"),
+            ("reassign", "reassign this topic or the marked partitions elsewhere"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "open",
         "leaders-only": "leaders",
         "out-of-sync": "out of sync",
-        "move": "reassign",
+        "reassign": "reassign",
         "next-tab": "next tab",
         "describe": "configs",
         "log-levels": "log levels",

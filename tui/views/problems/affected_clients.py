@@ -55,22 +55,25 @@ def affected_client_lines(
     Metadata cannot show that no client is affected. If the problem's broker is hung, clients keep waiting for it
     even after its partitions have new leaders.
     """
-    about = problem.about
+    subject = problem.subject
     stopped, at_risk = _affected_topics(problem, damage)
-    if about.group is not None:
-        yield from _problem_partition_lines(users.groups.details.get(about.group))
-    elif about.connector is not None:
+    if subject.group is not None:
+        yield from _problem_partition_lines(users.groups.details.get(subject.group))
+    elif subject.connector is not None:
         yield from _connector_impact_lines(problem, users)
-    elif about.waiting_groups:
-        more = (problem.effect.groups_waiting or 0) - len(about.waiting_groups)
+    elif subject.waiting_groups:
+        more = (problem.impact.groups_waiting or 0) - len(subject.waiting_groups)
         names = [
-            short_name(name, about.waiting_groups, MAX_NAME_WIDTH, cut_start) for name in about.waiting_groups
+            short_name(name, subject.waiting_groups, MAX_NAME_WIDTH, cut_start)
+            for name in subject.waiting_groups
         ]
         yield _affects_line(join_with_conjunction([*names, f"{more:,} more"] if more > 0 else names, "and"))
     else:
         affected = [_describe_clients(problem, stopped, users.readers)] if stopped else []
         if is_hung:
-            affected.append(f"clients still waiting for broker {about.broker}, until their requests time out")
+            affected.append(
+                f"clients still waiting for broker {subject.broker}, until their requests time out"
+            )
         if affected:
             yield _affects_line(", and ".join(affected))
         elif at_risk:
@@ -85,13 +88,13 @@ def _affects_line(text: str) -> Line:
 
 def _affected_topics(problem: Problem, damage: PartitionImpact) -> tuple[Sequence[str], Sequence[str]]:
     """Return the topics that the problem blocks, and the topics that one more failure would block."""
-    topic = problem.about.topic
-    effect = problem.effect
+    topic = problem.subject.topic
+    impact = problem.impact
     if topic is None:
         return _topics_at_levels(damage, _STOPPED), _topics_at_levels(damage, _AT_RISK)
-    is_stopped = bool(effect.offline or effect.refuse_writes)
+    is_stopped = bool(impact.offline or impact.refuse_writes)
     is_at_risk = (
-        bool(effect.one_from_offline or effect.one_from_refusing) or problem.kind is ProblemKind.ONE_COPY
+        bool(impact.one_from_offline or impact.one_from_refusing) or problem.kind is ProblemKind.ONE_COPY
     )
     return (topic,) * is_stopped, (topic,) * is_at_risk
 
@@ -110,7 +113,7 @@ def _describe_clients(problem: Problem, topics: Sequence[str], readers: Consumer
     if not others:
         return join_with_conjunction(internal_uses, "and")
     # The heading already names the problem's own topic.
-    producers = f"producers to {_join_names(others)}" if problem.about.topic is None else "its producers"
+    producers = f"producers to {_join_names(others)}" if problem.subject.topic is None else "its producers"
     prefix = ", ".join([*internal_uses, "and "]) if internal_uses else ""
     return f"{prefix}{producers} ({_describe_consumers(others, readers)})"
 
@@ -138,7 +141,7 @@ def _join_names(names: Sequence[str]) -> str:
 
 def _problem_partition_lines(detail: GroupDetail | None) -> Iterator[Line]:
     """Yield a line for each of the worst partitions on which a group has a lag problem or lost records."""
-    parts = () if detail is None else detail.parts or ()
+    parts = () if detail is None else detail.partitions or ()
     unhealthy = [part for part in parts if part.status not in (None, LagStatus.OK) or part.lost]
     unhealthy.sort(key=lambda part: (-(part.lost or 0), -(part.lag or 0)))
     for part in unhealthy[:MAX_PARTITIONS]:
@@ -163,10 +166,10 @@ def _partition_progress_phrases(part: GroupPartition) -> Iterator[str]:
 
 def _connector_impact_lines(problem: Problem, clients: KnownClients) -> Iterator[Line]:
     """Yield a line that says which topics a failed connector no longer fully delivers or produces."""
-    connector = clients.connectors.by_name.get(problem.about.connector or "")
+    connector = clients.connectors.by_name.get(problem.subject.connector or "")
     if connector is None or not connector.topics:
         return
-    amount = "only some records" if problem.effect.tasks_running else "no records"
+    amount = "only some records" if problem.impact.tasks_running else "no records"
     topics = _join_names(connector.topics)
     if connector.kind == SINK:
         yield _affects_line(f"{safe(connector.class_name)} is delivering {amount} from {topics}")

@@ -38,7 +38,7 @@ _OTHER_REMEDIES: Final = (
 def problem_heading(problem: Problem, snapshot: ClusterSnapshot, now: float, width: int) -> Line:
     """Format the heading of the details, such as `─ broker 3 is down  for 9s   127.0.0.1:26796, rack r3 ───`."""
     since = "" if problem.since is None or problem.is_at_least else f"  for {age(now - problem.since)}"
-    broker = None if problem.about.broker is None else snapshot.broker(problem.about.broker)
+    broker = None if problem.subject.broker is None else snapshot.broker(problem.subject.broker)
     broker_info = "" if broker is None else f"   {address_and_rack(broker)}"
     title = TextRun(f"{problem_title(problem)}{since}", SEVERITY_TONE[problem.severity])
     return heading((title, TextRun(broker_info.rstrip(), Tone.MUTED)), width)
@@ -66,7 +66,7 @@ def detail_lines(
             impact.append(
                 (TextRun(safe(problem.reason), Tone.MUTED if problem.start_first is None else Tone.WARN),)
             )
-    is_hung = problem.about.broker is not None and problem.about.broker in hung_brokers(snapshot.faults)
+    is_hung = problem.subject.broker is not None and problem.subject.broker in hung_brokers(snapshot.faults)
     for line in (*impact, *affected_client_lines(problem, damage, users, is_hung=is_hung)):
         yield from _wrap_and_indent(line, text_width)
     if caused := [other for other in problems.problems if other.explained_by == problem.key]:
@@ -96,13 +96,13 @@ def offers_unclean_election(problem: Problem, snapshot: ClusterSnapshot) -> bool
     """Return whether the cluster can run an election, and one of the problem's offline partitions has a replica
     that is alive: on a broker that is up, and not in a failed log directory.
     """
-    if not problem.effect.offline or problem.kind in _NO_ELECTIONS or snapshot.is_metadata_frozen:
+    if not problem.impact.offline or problem.kind in _NO_ELECTIONS or snapshot.is_metadata_frozen:
         return False
     if brokers_without_listener(snapshot.faults):  # A partition may have a leader that ktui cannot see.
         return False
     up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
-    topic = None if problem.about.topic is None else snapshot.topics.get(problem.about.topic)
-    return has_electable_replica(snapshot.topics if topic is None else topic, up, problem.about.broker)
+    topic = None if problem.subject.topic is None else snapshot.topics.get(problem.subject.topic)
+    return has_electable_replica(snapshot.topics if topic is None else topic, up, problem.subject.broker)
 
 
 def _wrap_and_indent(line: Line, width: int) -> Sequence[Line]:

@@ -60,15 +60,15 @@ def _effects(problem: Problem, matcher: EffectMatcher) -> Steps[list[Subject] | 
     if matcher.passing(subject, NO_SUBJECT) is not None:
         return None if (yield from matcher.first_effect(subject)) is None else []
     ranked: dict[int, list[Subject]] = defaultdict(list)
-    for effect in subject.related() if subject.related else ():
-        if (passing := matcher.passing(subject, effect)) is not None:
+    for impact in subject.related() if subject.related else ():
+        if (passing := matcher.passing(subject, impact)) is not None:
             ranked[_rank(passing)].append(passing)
         yield
-    return [effect for rank in sorted(ranked) for effect in ranked[rank]] or None
+    return [impact for rank in sorted(ranked) for impact in ranked[rank]] or None
 
 
-def _rank(effect: Subject) -> int:
-    return min((_RANKS.get(state, len(_RANKS)) for state in effect.states or ()), default=len(_RANKS))
+def _rank(impact: Subject) -> int:
+    return min((_RANKS.get(state, len(_RANKS)) for state in impact.states or ()), default=len(_RANKS))
 
 
 class FilteredProblemRows(ProblemListRows):
@@ -102,7 +102,7 @@ def effect_lines(
     """Return a section that lists the unhealthy partitions among the effects, if there are any."""
     snapshot = matcher.relations.state.snapshot
     limit = max(_MIN_PARTITION_LINES, height // 3)
-    refs = [effect.object for effect in effects if effect.object is not None and effect.object.indexes]
+    refs = [impact.object for impact in effects if impact.object is not None and impact.object.indexes]
     worst = [
         (topic, index)
         for ref in refs[:limit]

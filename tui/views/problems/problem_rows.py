@@ -170,7 +170,7 @@ class ProblemListRows(NamedRows):
             "does": TextRun(
                 _impact_text(problem, self._impact_width),
                 _impact_tone(problem),
-                value=short_effect(problem.effect, None) or problem.reason,
+                value=short_effect(problem.impact, None) or problem.reason,
             ),
             "bar": TextRun(
                 duration_bar(problem, self._now, self._span_s),
@@ -185,9 +185,7 @@ class ProblemListRows(NamedRows):
     def _snooze_cell(self, problem: Problem) -> TextRun:
         """Format the remaining snooze time, or the key to unsnooze if the snooze has no end."""
         until = self._snoozed_until(problem.key)
-        text = (
-            f"{self._key_hint('put-off')} unsnooze" if isinf(until) else f"snoozed {age(until - self._now)}"
-        )
+        text = f"{self._key_hint('snooze')} unsnooze" if isinf(until) else f"snoozed {age(until - self._now)}"
         return TextRun(text, Tone.MUTED)
 
     def _next_step_cell(self, problem: Problem) -> Line:
@@ -224,12 +222,12 @@ class ProblemListRows(NamedRows):
 
 def _impact_text(problem: Problem, width: int | None = None) -> str:
     """Return a problem's effect, shortened to `width`, or its reason if it has no measurable effect."""
-    return short_effect(problem.effect, width) or describe_reason(problem)
+    return short_effect(problem.impact, width) or describe_reason(problem)
 
 
 def _is_plain_note(problem: Problem) -> bool:
     """Return whether a problem is a note without a measurable effect, so that its impact cell holds its reason."""
-    return problem.severity is Severity.NOTE and not short_effect(problem.effect, None)
+    return problem.severity is Severity.NOTE and not short_effect(problem.impact, None)
 
 
 def _impact_tone(problem: Problem) -> Tone:

@@ -70,12 +70,12 @@ def related_event_lines(
 
 def find_event_group(problem: Problem, timeline: TimelineSnapshot) -> EventGroup | None:
     """Return the newest open event group that began with the problem's broker or connector, or None."""
-    about = problem.about
+    subject = problem.subject
     for group in islice(reversed(timeline.groups), MAX_SCANNED):
         if (head := group.head) is None or not group.is_open:
             continue
-        is_broker = about.broker is not None and head.broker == about.broker
-        is_connector = about.connector is not None and head.connector == about.connector
+        is_broker = subject.broker is not None and head.broker == subject.broker
+        is_connector = subject.connector is not None and head.connector == subject.connector
         if is_broker or is_connector:
             return group
     return None
@@ -98,9 +98,9 @@ def _event_steps(group: EventGroup, times: TimeFormatter, now: float) -> Iterato
         )
     if group.size <= _MAX_LISTED and not group.dropped:
         for entry in map(group.entry, range(group.head is not None, group.size)):
-            about = entry_subject(entry)
+            subject = entry_subject(entry)
             description = describe_entry(entry)
-            yield format_entry_time(entry, times, now), about or description, description if about else ""
+            yield format_entry_time(entry, times, now), subject or description, description if subject else ""
         return
     first: dict[EventKind, TimelineEntry] = {}
     for part in group.parts[:MAX_SCANNED]:

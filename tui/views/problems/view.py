@@ -86,22 +86,22 @@ class ProblemsView(DetailedTableView):
         (
             ("open", "open the affected broker, topic, group or connector"),
             ("next-tab", "list unhealthy partitions, by topic or individually"),
-            ("put-off", "snooze until resolved or worse (or :snooze 2h)"),
+            ("snooze", "snooze until resolved or worse (or :snooze 2h)"),
             ("events", "show the events that led to the problem"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "open",
-        "why-here": "diagnose",
+        "diagnose": "diagnose",
         "restart-connector": "restart",
         "balance": "balance disks",
         "elect-unclean": "unclean election",
         "abort-transaction": "abort",
         "fence-producer": "fence",
         "next-tab": "by topic, partition",
-        "put-off": "snooze",
+        "snooze": "snooze",
         "filter": "filter",
-        "tail-here": "tail",
+        "show-records": "tail",
         "log-levels": "log levels",
         "elect": "elect leaders",
     }
@@ -275,8 +275,8 @@ class ProblemsView(DetailedTableView):
         if problem is not None:
             impact = NO_IMPACT
             # The scan finds a broker's own lagging replicas, but an isolated one does most harm as a leader.
-            broker = None if problem.about.peers else problem.about.broker
-            if broker is not None and problem.effect.partitions:
+            broker = None if problem.subject.peers else problem.subject.broker
+            if broker is not None and problem.impact.partitions:
                 if self._impact_scan[0] != broker:
                     self._impact_scan = (broker, ImpactScanner(broker))
                 impact = yield from self._impact_scan[1].find(state.snapshot.topics)
@@ -377,10 +377,10 @@ class ProblemsView(DetailedTableView):
         """Return the key bar's labels. A diagnosis comes first only for a lagging group or a slow broker."""
         problem = self._selected_problem
         if problem is not None and (
-            problem.about.group is not None or problem.kind is ProblemKind.SLOW_BROKER
+            problem.subject.group is not None or problem.kind is ProblemKind.SLOW_BROKER
         ):
             return self.KEYS
-        return {name: label for name, label in self.KEYS.items() if name != "why-here"}
+        return {name: label for name, label in self.KEYS.items() if name != "diagnose"}
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including the suggested next step for the selected problem."""
@@ -391,7 +391,7 @@ class ProblemsView(DetailedTableView):
         if problem is None:
             return offered | {"open"}
         suggested = next_step(problem).command
-        snooze = {"put-off"} if self.state.player is None else set()
+        snooze = {"snooze"} if self.state.player is None else set()
         return (
             (offered - {"elect-unclean"})
             | {"open", *([suggested] if suggested else [])}
@@ -404,7 +404,7 @@ class ProblemsView(DetailedTableView):
     def run_command(self, name: str) -> None:
         if name in TAB_STEPS:
             self._switch_to(_MODES[(_MODES.index(self._mode) + TAB_STEPS[name]) % len(_MODES)])
-        elif name == "put-off" and (problem := self._selected_problem) is not None:
+        elif name == "snooze" and (problem := self._selected_problem) is not None:
             self.state.snooze(problem)
             if not problem.is_snoozed and problem.kind is ProblemKind.UNCLEAN_ELECTION:
                 self.post_message(ShowNotification("Dismissed until the next unclean election."))
@@ -422,7 +422,7 @@ class ProblemsView(DetailedTableView):
         base class.
         """
         problem = self._selected_problem
-        if name != "put-off" or problem is None:
+        if name != "snooze" or problem is None:
             return super().run_with_argument(name, argument)
         self.state.snooze(problem, _parse_snooze_duration(argument))
         return f"Snoozed for {safe(argument)}, unless the problem gets worse."
@@ -479,7 +479,7 @@ class ProblemsView(DetailedTableView):
         problem = self._selected_problem
         if problem is None or problem.kind is not ProblemKind.OPEN_TRANSACTION:
             return None
-        return blocking_transaction(problem.about.group or "", self.cluster_state)
+        return blocking_transaction(problem.subject.group or "", self.cluster_state)
 
     def _row_subject(self, key: Hashable) -> Subject:
         if isinstance(key, tuple):

@@ -97,7 +97,7 @@ def rows(
             else []
         )
     unresponsive = {
-        controller.id: controller for controller in snapshot.controllers if controller.answers is False
+        controller.id: controller for controller in snapshot.controllers if controller.responds is False
     }
     addresses = {broker.id: f"{broker.host}:{broker.port}" for broker in snapshot.brokers if broker.host}
     return [
@@ -118,7 +118,7 @@ def _leaderless_voter_rows(snapshot: ClusterSnapshot, times: TimeFormatter, now:
     for controller in snapshot.controllers:
         yield (
             _responding_voter_row(controller)
-            if controller.answers
+            if controller.responds
             else _unresponsive_voter_row(snapshot, controller, times, now)
         )
 
@@ -131,7 +131,7 @@ def _unresponsive_voter_row(
     state = node_label(health, now if health.condition is NodeCondition.DOWN else None)
     symbol = node_symbol(health)
     last_seen = (
-        UNKNOWN if controller.answers is None or controller.since is None else times.clock(controller.since)
+        UNKNOWN if controller.responds is None or controller.since is None else times.clock(controller.since)
     )
     return _voter_row(
         controller,
@@ -305,7 +305,7 @@ def _controller_problem_lines(snapshot: ClusterSnapshot, now: float) -> Iterator
         symbol = SEVERITY_SIGN[problem.severity]
         yield line(
             TextRun(f"{symbol} {problem_title(problem)}{since}", tone),
-            f": {describe_effect(problem.effect)}.",
+            f": {describe_effect(problem.impact)}.",
             TextRun(advice),
         )
         for position, command in enumerate(map(safe, voter_steps(problem)), 1):

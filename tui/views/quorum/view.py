@@ -54,7 +54,7 @@ class QuorumView(TableView):
             ("brokers", "show the brokers"),
             ("events", "show controller changes"),
             ("add-voter", "make an observer a voter"),
-            ("remove-voter", "remove a voter"),
+            ("delete-voter", "remove a voter"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"history": "history", "refresh": "refresh", "copy": "copy"}
@@ -162,7 +162,7 @@ class QuorumView(TableView):
         if state is None or (replica := self._selected_replica()) is None:
             return offered
         if replica in state.voters:
-            return offered | {"remove-voter"}
+            return offered | {"delete-voter"}
         is_controller = replica.is_combined or self.state.snapshot.broker(replica.id) is None
         return offered | {"add-voter"} if is_controller else offered
 

@@ -31,12 +31,12 @@ class QuotasView(AccessView[Quota]):
             ("user, client-id", "clients with this ID that authenticate as this user"),
         ),
         (
-            ("add-rule", "add a quota"),
+            ("add", "add a quota"),
             ("edit-config", "edit the selected quota"),
             ("delete", "delete all limits of the selected quota"),
         ),
     )
-    KEYS: ClassVar[Mapping[str, str]] = {"add-rule": "new", "edit-config": "edit", "delete": "delete"}
+    KEYS: ClassVar[Mapping[str, str]] = {"add": "new", "edit-config": "edit", "delete": "delete"}
     COLUMNS = rows.QUOTA_COLUMNS
     CAN_MARK = True
     TITLE = "Quotas"
@@ -59,7 +59,7 @@ class QuotasView(AccessView[Quota]):
         """Return the table commands, plus those that add a quota and edit or delete the selected quota."""
         return (
             super().offered_commands()
-            | {"add-rule", "add-quota"}
+            | {"add", "add-quota"}
             | (_ROW_COMMANDS if self.resource_for(self.table.cursor_key) else frozenset())
         )
 

@@ -51,17 +51,17 @@ class ReassignmentsView(TableView):
             ("BYTES/S", "copy rate, averaged over 30 seconds"),
         ),
         (
-            ("cancel-move", "cancel a reassignment"),
+            ("cancel-reassignment", "cancel a reassignment"),
             ("clear-throttle", "remove a leftover replication throttle"),
             ("balance", "balance disks, or resume an unfinished balance"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "cancel-move": "cancel",
+        "cancel-reassignment": "cancel",
         "clear-throttle": "remove throttle",
         "mark": "mark",
         "open": "topic",
-        "move": "reassign",
+        "reassign": "reassign",
     }
     COLUMNS = rows.COLUMNS
     CAN_MARK = True
@@ -143,11 +143,11 @@ class ReassignmentsView(TableView):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the selected row and the current throttles."""
-        offered = super().offered_commands() | {"move", "balance"}
+        offered = super().offered_commands() | {"reassign", "balance"}
         if self._balance.has_balance:
             offered |= {"cancel-balance"}
         if self.table.cursor_key is not None:
-            offered |= {"open", "cancel-move"}
+            offered |= {"open", "cancel-reassignment"}
         if self._throttles is not None and self._throttles.is_on:
             offered |= {"clear-throttle"}
         return offered

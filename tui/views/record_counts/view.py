@@ -187,13 +187,13 @@ class RecordCountsView(TableView):
         offered = {
             "count",
             "from",
-            "budget",
-            "follow" if self._snapshot.state is TailState.ENDED else "stop-reading",
+            "rate-limit",
+            "follow" if self._snapshot.state is TailState.ENDED else "stop-search",
         }
         return super().offered_commands() | offered | ({"open"} if self.table.cursor_key else set())
 
     def run_command(self, name: str) -> None:
-        if name == "stop-reading":
+        if name == "stop-search":
             self._stop()
         elif (
             name in ("follow", "refresh")
@@ -207,7 +207,7 @@ class RecordCountsView(TableView):
         if self._run is None or name not in self.offered_commands():
             return super().run_with_argument(name, argument)
         spec = self._run.spec
-        if name == "budget":
+        if name == "rate-limit":
             self._run.update_spec(replace(spec, bytes_per_s=parse_rate_limit(argument)))
             return rate_limit_message(self._run.spec.bytes_per_s)
         if name == "count":

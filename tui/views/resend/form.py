@@ -172,8 +172,8 @@ class ResendForm(FormScreen):
     ResendForm #keys {{ width: 1fr; }}
     """
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+t", "put_back", "Revert", priority=True, id="send-again.put-back"),
-        Binding("ctrl+n", "new", "New record", priority=True, id="send-again.new"),
+        Binding("ctrl+t", "put_back", "Revert", priority=True, id="resend.revert"),
+        Binding("ctrl+n", "new", "New record", priority=True, id="resend.new"),
     ]
 
     def __init__(self, state: ConsoleState, draft: ResendDraft, decoder: Decoder) -> None:

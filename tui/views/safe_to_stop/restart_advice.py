@@ -63,7 +63,7 @@ def _advice_points(
             yield (
                 "",
                 Tone.MUTED,
-                f"To continue anyway, snooze the problem: press {keys['problems']}, then {keys['put-off']}.",
+                f"To continue anyway, snooze the problem: press {keys['problems']}, then {keys['snooze']}.",
             )
         case RestartAdvice.STOP if next_turn is not None:
             symbol, tone, caveat = ("▲", Tone.WARN, f", but {harm}") if harm else ("●", Tone.GOOD, "")
@@ -73,7 +73,7 @@ def _advice_points(
                 f"Next: {node_label(next_turn)}{caveat}. Stop it manually. {_follow_up_hint(next_turn, keys)}.",
             )
         case RestartAdvice.NOT_YET if next_turn is not None and harm:
-            text = f"Do not stop {node_label(next_turn)}: {harm}. To skip it, select it and press {keys['put-off']}."
+            text = f"Do not stop {node_label(next_turn)}: {harm}. To skip it, select it and press {keys['snooze']}."
             yield "✕", Tone.BAD, text
         case RestartAdvice.NOT_YET if next_turn is not None:
             yield "▲", Tone.WARN, f"Wait: {node_label(next_turn)} is next, but it is not safe to stop yet."
@@ -100,8 +100,8 @@ def _possibly_stopping_broker(restart: RollingRestart, problems: Mapping[str, Pr
     problem = problems.get(key)
     if others or problem is None or problem.kind is not ProblemKind.BROKER_CATCHING_UP:
         return None
-    is_pending = any(turn.node.id == problem.about.broker for turn in restart.in_stages(RestartStage.TO_GO))
-    return problem.about.broker if is_pending and problem.severity is Severity.AMBER else None
+    is_pending = any(turn.node.id == problem.subject.broker for turn in restart.in_stages(RestartStage.TO_GO))
+    return problem.subject.broker if is_pending and problem.severity is Severity.AMBER else None
 
 
 def _follow_up_hint(turn: NodeRestart, keys: Mapping[str, str]) -> str:
@@ -110,7 +110,7 @@ def _follow_up_hint(turn: NodeRestart, keys: Mapping[str, str]) -> str:
     A controller that restarts within two seconds is not detected, so the user may have to skip it manually.
     """
     if turn.node.is_controller:
-        return f"If it restarts too quickly to be detected, press {keys['put-off']} to skip it"
+        return f"If it restarts too quickly to be detected, press {keys['snooze']} to skip it"
     return "The next step will appear here"
 
 

@@ -35,7 +35,7 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 
 TRACKING_INTERVAL_S: Final = 1.0
 """The interval at which the rolling restart is updated while another screen is shown."""
-_BROKER_CHANGES: Final = frozenset({"elect", "move", "edit-config"})
+_BROKER_CHANGES: Final = frozenset({"elect", "reassign", "edit-config"})
 
 
 class SafeToStopView(DetailedTableView):
@@ -55,15 +55,15 @@ class SafeToStopView(DetailedTableView):
         ),
         (
             ("mark", "mark several nodes to check them together"),
-            ("put-off", "skip a node, or queue it for another restart"),
-            ("tell-me", "ring the bell when the next node is safe to stop"),
+            ("snooze", "skip a node, or queue it for another restart"),
+            ("notify", "ring the bell when the next node is safe to stop"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "elect": "elect leaders",
-        "move": "add replica",
-        "tell-me": "notify",
-        "put-off": "skip",
+        "reassign": "add replica",
+        "notify": "notify",
+        "snooze": "skip",
         "mark": "mark",
         "open": "partitions",
     }
@@ -168,7 +168,7 @@ class SafeToStopView(DetailedTableView):
 
     def _show_restart_advice(self) -> None:
         """Display the progress of the rolling restart and the advice on its next step."""
-        keys = {name: self.state.key(name) for name in ("put-off", "problems")}
+        keys = {name: self.state.key(name) for name in ("snooze", "problems")}
         if not self.state.settings.is_for_visitor:
             keys["elect"] = self.state.key("elect")
         problems = self.state.problems.by_key
@@ -223,7 +223,9 @@ class SafeToStopView(DetailedTableView):
                 selected, is_sure=result.is_sure, is_held=restart.should_hold({selected.id})
             )
             verdict = selected
-            lines = tuple(details.node_verdict_lines(selected, label, result, self.state.key("move"), width))
+            lines = tuple(
+                details.node_verdict_lines(selected, label, result, self.state.key("reassign"), width)
+            )
         return (
             *lines,
             *details.affected_partition_lines(
@@ -285,15 +287,15 @@ class SafeToStopView(DetailedTableView):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the table and node commands, plus leader election or reassignment if either would help."""
-        offered = super().offered_commands() | {"tell-me"}
+        offered = super().offered_commands() | {"notify"}
         if self.marks:  # They select the nodes to check together, so a change would ignore them.
             offered -= _BROKER_CHANGES
         if self._selected_verdict is not None:
-            offered |= {"open", "put-off"}
+            offered |= {"open", "snooze"}
         if self._broker_awaiting_election is not None:
             offered |= {"elect"}
         elif self._unreplicated_topics:
-            offered |= {"move"}
+            offered |= {"reassign"}
         return offered
 
     def why_unavailable(self, command: str) -> str | None:
@@ -321,7 +323,7 @@ class SafeToStopView(DetailedTableView):
             return Selection(resource=SelectedBroker(self._broker_awaiting_election))
         return (
             Selection(topics=self._unreplicated_topics)
-            if command == "move" and self._unreplicated_topics
+            if command == "reassign" and self._unreplicated_topics
             else self.current_selection()
         )
 
@@ -332,7 +334,10 @@ class SafeToStopView(DetailedTableView):
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, with an election or more replicas only if that is the next step."""
         awaits_election = self._broker_awaiting_election is not None
-        is_due = {"elect": awaits_election, "move": bool(self._unreplicated_topics) and not awaits_election}
+        is_due = {
+            "elect": awaits_election,
+            "reassign": bool(self._unreplicated_topics) and not awaits_election,
+        }
         return {name: label for name, label in self.KEYS.items() if is_due.get(name, True)}
 
     def shown_keys(self) -> Mapping[str, str]:
@@ -340,16 +345,16 @@ class SafeToStopView(DetailedTableView):
         if (broker := self._broker_awaiting_election) not in (None, self.table.cursor_key):
             labels["elect"] = f"elect for broker {broker}"
         if self._unreplicated_topics:
-            labels["move"] = self.KEYS["move"]
+            labels["reassign"] = self.KEYS["reassign"]
         return labels
 
     def run_command(self, name: str) -> None:
         """Toggle the bell, skip or requeue the selected node, or delegate any other command."""
         key = self.table.cursor_key
-        if name == "tell-me":
+        if name == "notify":
             self._should_ring = not self._should_ring
             self.update_view()
-        elif name == "put-off" and isinstance(key, int) and key in self._restart.turns:
+        elif name == "snooze" and isinstance(key, int) and key in self._restart.turns:
             self._restart = self._restart.toggle_excluded(key, self.state.now())
             self.update_view()
         else:
@@ -370,7 +375,7 @@ def _is_earlier_group_problem(problem: Problem, timestamp: float) -> bool:
 
     A group may be detected as stuck minutes after it stopped, so a later restart must not be blamed for it.
     """
-    return problem.about.group is not None and problem.since is not None and problem.since < timestamp
+    return problem.subject.group is not None and problem.since is not None and problem.since < timestamp
 
 
 def parse_node_names(text: str, snapshot: ClusterSnapshot) -> tuple[set[int], list[str]]:

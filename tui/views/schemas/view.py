@@ -33,7 +33,7 @@ NO_REGISTRY: Final = (
     "No Schema Registry is configured. Pass --schema-registry URL, or set schema_registry in the profile."
 )
 _BATCH_SIZE: Final = 2_000
-_SUBJECT_COMMANDS: Final = frozenset({"open", "edit-config", "set-compatibility", "delete", "delete-schema"})
+_SUBJECT_COMMANDS: Final = frozenset({"open", "edit-config", "compatibility", "delete", "delete-schema"})
 
 
 class SchemasView(DetailedTableView):
@@ -48,7 +48,7 @@ class SchemasView(DetailedTableView):
         ),
         (
             ("open", "scroll the schema; press again to return to the list"),
-            ("tail-here", "show the records of the subject's topic"),
+            ("show-records", "show the records of the subject's topic"),
             ("edit-config", "set the compatibility level"),
             ("delete", "delete the subject or one of its versions"),
         ),
@@ -57,7 +57,7 @@ class SchemasView(DetailedTableView):
         "open": "view",
         "next-tab": "older version",
         "filter": "filter",
-        "tail-here": "records",
+        "show-records": "records",
         "edit-config": "compatibility",
         "create": "new topic",
     }

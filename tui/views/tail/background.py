@@ -57,7 +57,7 @@ class TailSummary:
         topic = safe(run.spec.topic)
         hints = self._key_hints(keys)
         if text_width(topic) + cell_width(hints) > room:
-            hints = self._key_hints({"pin-tail": keys["pin-tail"]})
+            hints = self._key_hints({"watch-tail": keys["watch-tail"]})
         name = short_name(run.spec.topic, (), max(_MIN_NAME_WIDTH, room - cell_width(hints)), cut_start)
         segments = (
             StatusSegment((TextRun("──", Tone.RULE),)),
@@ -81,7 +81,9 @@ class TailSummary:
         self._decoder.samples = snapshot.samples
         records = window.between(window.end - (rows - len(warnings)), window.end)
         if not records:
-            opening = self._state.key("tail") if can_open else f"{self._state.key('tail-here')} on the topic"
+            opening = (
+                self._state.key("tail") if can_open else f"{self._state.key('show-records')} on the topic"
+            )
             message = tail_lines.empty_list_message(snapshot, f"{opening}, then {self._state.key('from')}")
             return ((TextRun(message, Tone.MUTED),), *warnings)
         formatter = self._formatter_for(snapshot, width)

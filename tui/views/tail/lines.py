@@ -82,7 +82,7 @@ ABOUT: Final = HelpPage(
         ("filter", "filter by key, value, header, partition or time"),
         ("from", "choose where to start reading"),
         ("open", "show the full record"),
-        ("find-elsewhere", "search other topics for this key or trace ID"),
+        ("trace", "search other topics for this key or trace ID"),
     ),
 )
 

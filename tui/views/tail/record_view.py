@@ -81,8 +81,8 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         Binding("ctrl+e", "export", "Export", show=False, id="record.export"),
         Binding("v", "schema", "Schema", show=False, id="record.schema"),
         Binding("P", "leave_for('produce')", "Resend", show=False, id="produce"),
-        Binding("F", "leave_for('find-elsewhere')", "Trace", show=False, id="find-elsewhere"),
-        Binding("colon", "leave_for('command')", "Command", show=False, id="command"),
+        Binding("F", "leave_for('trace')", "Trace", show=False, id="trace"),
+        Binding("colon", "leave_for('cmd')", "Command", show=False, id="cmd"),
     ]
 
     def __init__(
@@ -111,7 +111,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         more = [("v", "schema")] if has_schema else []
         if self._state.settings.may_change:
             more.append((self._state.key("produce"), "resend"))
-        more.append((self._state.key("find-elsewhere"), "trace"))
+        more.append((self._state.key("trace"), "trace"))
         rest = [key for key in KEYS[2:-1] if "export" not in key or not self._state.settings.is_for_visitor]
         yield KeyBar(_fit_key_hints([*KEYS[:2], *more, *rest], KEYS[-1], self.app.size.width))
 

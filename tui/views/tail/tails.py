@@ -85,13 +85,13 @@ class ConsoleTails:
         """Return the names of the commands that act on a tail from the current screen."""
         if self._records.is_shown and self.is_pinned and not self.is_shared:
             # A stop that was meant for a search that has just finished must not end the pin.
-            return frozenset({"pin-tail"})
+            return frozenset({"watch-tail"})
         is_reading = self.current is not None and self.current.is_reading
-        return frozenset({"pin-tail", "stop-reading"} if is_reading or self.is_pinned else ())
+        return frozenset({"watch-tail", "stop-search"} if is_reading or self.is_pinned else ())
 
     @property
     def pin_label(self) -> str:
-        """Return what the `pin-tail` command would do."""
+        """Return what the `watch-tail` command would do."""
         return "unpin" if self._would_unpin else "replace pin" if self.is_pinned else "pin"
 
     @property
@@ -107,7 +107,7 @@ class ConsoleTails:
         self._pin = None
         if first is not self.current:
             first.stop()
-        if name == "stop-reading":
+        if name == "stop-search":
             if first is not self.current:
                 return f"Stopped the pinned tail of {topic}."
             first.stop()
@@ -128,9 +128,9 @@ class ConsoleTails:
         if self._pin is None:
             return ()
         keys = {"tail": "open"} if self.is_shared else {}
-        keys["pin-tail"] = self.pin_label
+        keys["watch-tail"] = self.pin_label
         if self._pin.run.is_reading and not self._records.is_shown:
-            keys["stop-reading"] = "stop"
+            keys["stop-search"] = "stop"
         return (self._pin.title(keys, width), *self._pin.lines(width, rows, can_open=self.is_shared))
 
 

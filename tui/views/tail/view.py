@@ -87,9 +87,9 @@ class TailView(View):
     FILTER_HINTS = RECORD_FILTER_KEY_HINTS
     BORROWED_KEYS: ClassVar[Mapping[str, str]] = {"scale": "only-key", "mark": "follow"}
     KEYS: ClassVar[Mapping[str, str]] = {
-        "filter": "search", "from": "from", "follow": "follow", "open": "open", "pin-tail": "pin",
-        "schema-here": "schema", "tail": "topics", "produce": "produce", "command": "cmd", "count": "count",
-        "remove-filter": "remove filter", "find-elsewhere": "trace", "all-partitions": "all/key's partition",
+        "filter": "search", "from": "from", "follow": "follow", "open": "open", "watch-tail": "pin",
+        "show-schema": "schema", "tail": "topics", "produce": "produce", "cmd": "cmd", "count": "count",
+        "remove-filter": "remove filter", "trace": "trace", "all-partitions": "all/key's partition",
         "export": "export", "copy": "copy",
     }  # fmt: skip
 
@@ -319,7 +319,7 @@ class TailView(View):
         counts = () if snapshot is None else tail_lines.counts_line(snapshot, width=width, key=key)
         self._counts.show((*counts, StatusSegment(formats, grow_right=True)))
         lines = tail_lines.footnote_lines(snapshot, self.away or (run.failure if run is not None else None))
-        lines = (*search_lines.search_status_lines(snapshot, self.state.key("stop-reading")), *lines)
+        lines = (*search_lines.search_status_lines(snapshot, self.state.key("stop-search")), *lines)
         is_empty = snapshot is None or not snapshot.counts.seen
         similar = similar_topic_lines(run.spec.topic, self.state.snapshot) if run and is_empty else ()
         lines = (*lines, *similar)
@@ -409,12 +409,12 @@ class TailView(View):
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, with `produce` labelled "resend" while a record is selected, and
-        `pin-tail` labelled with its current effect.
+        `watch-tail` labelled with its current effect.
         """
         keys = dict(self.KEYS)
         if self._selected_record() is not None:
             keys["produce"] = "resend"
-        keys["pin-tail"] = self._tails.pin_label
+        keys["watch-tail"] = self._tails.pin_label
         return keys
 
     def offered_commands(self) -> frozenset[str]:
@@ -423,7 +423,7 @@ class TailView(View):
             "follow",
             "filter",
             "from",
-            "budget",
+            "rate-limit",
             "export",
             "count",
             "latest-per-key",
@@ -432,19 +432,19 @@ class TailView(View):
         if self._filters.filters:
             offered.add("remove-filter")
         if self.lines.cursor is not None:
-            offered |= {"open", "copy", "find-elsewhere", "send-again", "only-key"}
+            offered |= {"open", "copy", "trace", "resend", "only-key"}
         if self._is_exporting or (self._tail is not None and self._tail.state is not TailState.ENDED):
-            offered.add("stop-reading")
-        if self.location_for_command("schema-here") is not None:
-            offered.add("schema-here")
+            offered.add("stop-search")
+        if self.location_for_command("show-schema") is not None:
+            offered.add("show-schema")
         if self._tail is not None and self._tail.spec.filter.exact_key is not None:
             offered.add("all-partitions")
-        return (super().offered_commands() - {"schema-here"}) | offered
+        return (super().offered_commands() - {"show-schema"}) | offered
 
     def why_unavailable(self, command: str) -> str | None:
         if command in ("open", "copy") and self.lines.cursor is None:
             return "The list has no records."
-        if command in ("pin-tail", "stop-reading") and self._run is not None:
+        if command in ("watch-tail", "stop-search") and self._run is not None:
             return "The tail has ended, so there is nothing to pin or stop."
         return super().why_unavailable(command)
 
@@ -461,15 +461,13 @@ class TailView(View):
                 self._apply_filters(self._filters.add(only_key or MATCH_ALL))
             case "latest-per-key" if self._run is not None:
                 self._toggle_latest_per_key(self._run.spec)
-            case "stop-reading" if self._is_exporting:
+            case "stop-search" if self._is_exporting:
                 self._is_export_cancelled = True
                 self.workers.cancel_group(self, "export")
-            case "stop-reading" if self._run is not None:
+            case "stop-search" if self._run is not None:
                 self._tails.stop_current()
                 self._is_changed_since = True
-            case "find-elsewhere" if (
-                selected := self.current_selection().resource_as(SelectedRecord)
-            ) is not None:
+            case "trace" if (selected := self.current_selection().resource_as(SelectedRecord)) is not None:
                 self._list.stop_following(self._tail)
                 open_trace_form(self, self.state, self.decoder, selected.record)
             case "begin" if self._is_changed_since:
@@ -596,8 +594,8 @@ class TailView(View):
         return replace(super().current_selection(), listed="" if is_read else SelectedRecord.kind)
 
     def location_for_command(self, command: str) -> Location | None:
-        """Return the selected record's schema for `schema-here`."""
-        if command == "schema-here":
+        """Return the selected record's schema for `show-schema`."""
+        if command == "show-schema":
             return schema_location(self._selected_record(), self.decoder)
         return super().location_for_command(command)
 
@@ -718,7 +716,7 @@ class TailView(View):
         if self._run is None or self._tail is None:
             return False
         if self._is_exporting:
-            raise CommandError(f"An export is running. Press {self.state.key('stop-reading')} to cancel it.")
+            raise CommandError(f"An export is running. Press {self.state.key('stop-search')} to cancel it.")
         export = self._export(self._run.spec, self._tail, as_csv=file_format == "csv")
         self._export_worker = self.run_worker(export, group="export", exit_on_error=False)
         return True
@@ -730,7 +728,7 @@ class TailView(View):
         if reminder := last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)
         self.post_message(
-            ShowNotification(f"Exporting all matches. Press {self.state.key('stop-reading')} to cancel.")
+            ShowNotification(f"Exporting all matches. Press {self.state.key('stop-search')} to cancel.")
         )
         self._is_export_cancelled = False
         try:

@@ -55,12 +55,12 @@ def row(name: str, topic: str, view: GroupsSnapshot, topics: TopicMap | None = N
 
 def _restrict_to_topic(detail: GroupDetail, topic: str) -> GroupDetail:
     """Return the group's details with only the partitions of `topic`."""
-    if detail.parts is None:
+    if detail.partitions is None:
         return detail
     # Other topics may be hidden by ACLs, but this one is visible, so its data is complete.
     return replace(
         detail,
-        parts=tuple(part for part in detail.parts if part.topic == topic),
+        partitions=tuple(part for part in detail.partitions if part.topic == topic),
         is_partial=False,
         uncommitted=tuple(key for key in detail.uncommitted if key[0] == topic),
     )
@@ -68,9 +68,9 @@ def _restrict_to_topic(detail: GroupDetail, topic: str) -> GroupDetail:
 
 def _member_count_cell(detail: GroupDetail | None, topic: str) -> TextRun:
     """Format the number of group members that are assigned partitions of the topic."""
-    if detail is None or (detail.seen is None and detail.reason is None):
+    if detail is None or (detail.description is None and detail.reason is None):
         return TextRun(READING, Tone.MUTED)
-    if detail.seen is None or any(member.assigned is None for member in detail.seen.members):
+    if detail.description is None or any(member.assigned is None for member in detail.description.members):
         return TextRun(UNKNOWN, Tone.MUTED)
-    count = sum(topic in (member.assigned or {}) for member in detail.seen.members)
+    count = sum(topic in (member.assigned or {}) for member in detail.description.members)
     return TextRun(number(count), Tone.NORMAL if count else Tone.MUTED)

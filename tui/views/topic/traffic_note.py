@@ -31,4 +31,4 @@ def _last_write_and_mark(state: ConsoleState, topic: Topic, written: LastWrites)
         yield TextRun("  ")
         yield change_mark(change, rates.at, MARK_WIDTH)
     if when == UNKNOWN and state.player is None:
-        yield TextRun(f"   {state.key('tail-here')} shows the newest records", Tone.MUTED)
+        yield TextRun(f"   {state.key('show-records')} shows the newest records", Tone.MUTED)

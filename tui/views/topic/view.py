@@ -66,7 +66,7 @@ class TopicView(TabbedView):
         ),
         (
             ("next-tab", "go to the next tab"),
-            ("tail-here", "tail the topic's records"),
+            ("show-records", "tail the topic's records"),
             ("edit-config", "edit a config"),
         ),
     )
@@ -213,10 +213,10 @@ class TopicView(TabbedView):
             "next-tab": "next tab",
         }
         if self.tab == GroupsTab.NAME:
-            return {**keys, "why-here": "diagnose", "reset-offsets": "reset offsets", "delete": "delete"}
-        keys |= {"elect-unclean": "unclean election", "tail-here": "tail"}
+            return {**keys, "diagnose": "diagnose", "reset-offsets": "reset offsets", "delete": "delete"}
+        keys |= {"elect-unclean": "unclean election", "show-records": "tail"}
         if self.state.settings.schema_registry is not None:
-            keys["schema-here"] = "schema"
+            keys["show-schema"] = "schema"
         return {**keys, "chart": "chart", "add-partitions": "add partitions", "delete": "delete"}
 
     def offered_commands(self) -> frozenset[str]:

@@ -143,8 +143,8 @@ class TopicChoice(TopicsView):
         self.post_message(Navigate(Location(ScreenName.TAIL, topic, record_filter or None)))
 
     def location_for_command(self, command: str) -> Location | None:
-        """Return the location that `command` opens, adding the typed record filter to `tail-here`."""
-        if command == "tail-here" and self._record_filter:
+        """Return the location that `command` opens, adding the typed record filter to `show-records`."""
+        if command == "show-records" and self._record_filter:
             return Location(ScreenName.TAIL, self.current_topic(), self._record_filter)
         return super().location_for_command(command)
 

@@ -44,7 +44,7 @@ class TopicConsumer(NamedTuple):
 
     @property
     def is_connector(self) -> bool:
-        return self.problem is not None and self.problem.about.connector is not None
+        return self.problem is not None and self.problem.subject.connector is not None
 
     @property
     def sign(self) -> TextRun:
@@ -70,13 +70,13 @@ class ConsumerIndex:
         self._lagging_topics = late
         self._problems: dict[str, Problem] = {}
         for problem in problems.problems:
-            group = problem.about.group
+            group = problem.subject.group
             if group is not None and problem.severity is not Severity.NOTE:
                 known = self._problems.get(group, problem)
                 self._problems[group] = min(
                     known, problem, key=lambda candidate: _SEVERITY_RANK[candidate.severity]
                 )
-        connector_problems = {problem.about.connector: problem for problem in problems.problems}
+        connector_problems = {problem.subject.connector: problem for problem in problems.problems}
         self._sinks = [
             (connector, connector_problems[connector.key])
             for connector in connectors.unhealthy
@@ -132,7 +132,7 @@ class ConsumerIndex:
             runs.append(TextRun(f"{symbol} {safe(consumer.name)}", tone))
             label = (
                 " stopped"
-                if consumer.problem.effect.members == 0
+                if consumer.problem.impact.members == 0
                 else _PROBLEM_LABELS.get(consumer.problem.kind, "")
             )
             runs.append(TextRun(label, tone, is_spare=True))
@@ -198,7 +198,7 @@ class ConsumerIndexer:
             entry = self._group_topics.get(name)
             if entry is None or entry.detail is not detail:
                 entry = self._group_topics[name] = _group_topics(detail)
-                processed += len(detail.parts or ())
+                processed += len(detail.partitions or ())
                 if processed >= BATCH_SIZE:
                     processed = 0
                     yield
@@ -212,7 +212,7 @@ class ConsumerIndexer:
 
 def _group_topics(detail: GroupDetail) -> _GroupTopics:
     """Return the topics that a group consumes and those on which it lags or has lost records."""
-    parts = detail.parts or ()
+    parts = detail.partitions or ()
     lagging = frozenset(
         part.topic for part in parts if part.status not in (None, LagStatus.OK) or part.lost or is_late(part)
     )

@@ -105,6 +105,6 @@ def _deletion_plan(state: ConsoleState, topic: Topic) -> ChangePlan:
 
 def _consumers(groups: GroupsSnapshot, topic: str) -> Iterator[ReadingGroup]:
     for name, group in groups.details.items():
-        if parts := [part for part in group.parts or () if part.topic == topic]:
+        if parts := [part for part in group.partitions or () if part.topic == topic]:
             members = {part.member.id for part in parts if part.member is not None}
             yield ReadingGroup(name, len(members), total_lag(parts))

@@ -138,7 +138,7 @@ class NewestRecords:
             time_cell = TextRun(f"{formatter.format_time(records[0])}  ", Tone.MUTED)
             return ((*head, time_cell, *formatter.line(records[0])[1:]),)
         rows = (formatter.heading(), *map(formatter.line, records))
-        tail_hint = (TextRun(self._state.key("tail-here"), Tone.KEY), TextRun(" to tail", Tone.MUTED))
+        tail_hint = (TextRun(self._state.key("show-records"), Tone.KEY), TextRun(" to tail", Tone.MUTED))
         return ((*head, *tail_hint), *((_INDENT, *row) for row in rows))
 
 

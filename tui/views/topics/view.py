@@ -59,7 +59,7 @@ BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
 ACTIVITY_FILTERS: Final = {
     STOPPED: "stopped in the last 24 hours",
-    "began": "became active in the last 15 minutes",
+    "started": "became active in the last 15 minutes",
 }
 """The title text for each location aspect that lists only topics whose activity changed recently."""
 
@@ -86,7 +86,7 @@ class TopicsView(DetailedTableView):
         ),
         (
             ("open", "show topic details"),
-            ("tail-here", "tail the topic's records"),
+            ("show-records", "tail the topic's records"),
             ("chart", "chart the topic's throughput"),
             ("next-tab", "sum the topics by prefix"),
             ("mark", "mark several topics to change them together"),
@@ -94,7 +94,8 @@ class TopicsView(DetailedTableView):
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "open": "open", "filter": "filter", "tail-here": "tail", "create": "new", "delete": "delete", "chart": "chart",
+        "open": "open", "filter": "filter", "show-records": "tail", "create": "new", "delete": "delete",
+        "chart": "chart",
         "next-tab": "by prefix",
     }  # fmt: skip
     COLUMNS = rows.COLUMNS
@@ -573,13 +574,13 @@ class TopicsView(DetailedTableView):
         if self.state.settings.schema_registry is None or "chart" not in self.KEYS:
             return self.KEYS
         return {name: label for name, label in self.KEYS.items() if name != "chart"} | {
-            "schema-here": "schema"
+            "show-schema": "schema"
         }
 
     def offered_commands(self) -> frozenset[str]:
         offered = super().offered_commands() | {
             "internal",
-            "problems-only",
+            "only-problems",
             *(TAB_STEPS if self._has_tabs else ()),
         }
         return offered if self.table.cursor_key is None else offered | {"open"}
@@ -589,7 +590,7 @@ class TopicsView(DetailedTableView):
             case "internal":
                 self._hides_internal = not self._hides_internal
                 self.rebuild_from_start()
-            case "problems-only":
+            case "only-problems":
                 self._problems_only = not self._problems_only
                 self.rebuild_from_start()
             case _ if name in TAB_STEPS:

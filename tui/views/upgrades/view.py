@@ -143,11 +143,11 @@ class UpgradeView(DetailedTableView):
 
     def offered_commands(self) -> frozenset[str]:
         entry = self._entries.get(self.table.cursor_key)
-        own = () if entry is None else ("open", "finalize-upgrade") if entry.command else ("open",)
+        own = () if entry is None else ("open", "raise-features") if entry.command else ("open",)
         return super().offered_commands().union(own)
 
     def priority_keys(self) -> Mapping[str, str]:
-        return {"open": "show plan" if "finalize-upgrade" in self.offered_commands() else "open", **self.KEYS}
+        return {"open": "show plan" if "raise-features" in self.offered_commands() else "open", **self.KEYS}
 
     def current_selection(self) -> Selection:
         return Selection(resource=SelectedRelease(str(self._target)))
@@ -158,7 +158,7 @@ class UpgradeView(DetailedTableView):
         event.stop()
         entry = self._entries.get(event.key)
         if entry is not None and entry.command:
-            await self.app.run_action("run('finalize-upgrade')")
+            await self.app.run_action("run('raise-features')")
         elif entry is not None:
             title = "Upgrade" if entry.number is None else f"Step {entry.number}"
             details = rows.detail_lines(entry, sys.maxsize)  # The dialog wraps the lines itself.

@@ -28,7 +28,7 @@ class UsersView(AccessView[ScramUser]):
         "Users that have SCRAM credentials.",
         (("MECHANISMS", "SCRAM mechanisms and iteration counts, never passwords"),),
         (
-            ("add-rule", "create a user"),
+            ("add", "create a user"),
             ("edit-config", "change the selected user's password"),
             ("delete", "delete the selected user"),
         ),
@@ -38,7 +38,7 @@ class UsersView(AccessView[ScramUser]):
     TITLE = "SCRAM users"
     NONE = "There are no users with SCRAM credentials."
     KEYS: ClassVar[Mapping[str, str]] = {
-        "add-rule": "new user",
+        "add": "new user",
         "edit-config": "new password",
         "delete": "delete",
     }
@@ -54,7 +54,7 @@ class UsersView(AccessView[ScramUser]):
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the selected user."""
         user_commands = _USER_COMMANDS if self.table.cursor_key is not None else frozenset()
-        return super().offered_commands() | {"add-rule", "add-user"} | user_commands
+        return super().offered_commands() | {"add", "add-user"} | user_commands
 
     def resource_for(self, key: Hashable) -> SelectedUser | None:
         """Return the user with this name."""

@@ -49,7 +49,7 @@ def test_replica_that_does_not_grow_for_ten_minutes_is_reported_as_stuck() -> No
     grew_at = moves.at
     assert moves.advance(STALLED_AFTER_S) == []
     (stuck,) = moves.advance(120)
-    assert (stuck.about.topic, stuck.about.partitions) == ("orders", (1,))
+    assert (stuck.subject.topic, stuck.subject.partitions) == ("orders", (1,))
     assert stuck.since is not None
     assert 0 <= stuck.since - grew_at <= 60
     assert moves.advance(60, grows=1) == []

@@ -27,7 +27,7 @@ def test_broker_that_is_out_of_sync_for_several_topics_is_reported_as_one_proble
 
     assert counted(problems) == ["amber broker-catching-up:1"]
     cause = problems.by_key["broker-catching-up:1"]
-    assert (cause.effect.count, cause.effect.one_from_refusing) == (5, 5)
+    assert (cause.impact.count, cause.impact.one_from_refusing) == (5, 5)
     assert "5 of 40 replicas" in (cause.reason or "")
     assert problems.by_key["under-replicated:app-3"].explained_by == cause.key
 
@@ -37,14 +37,14 @@ def test_lagging_broker_is_critical_only_if_it_causes_a_topic_to_reject_writes()
     problems = check(cluster(*LAGGING, *others, with_isr("strict", (1, 2), min_isr=3)))
 
     assert counted(problems) == ["red broker-catching-up:3", "amber broker-catching-up:1"]
-    assert problems.by_key["broker-catching-up:3"].effect.topic == "strict"
+    assert problems.by_key["broker-catching-up:3"].impact.topic == "strict"
 
 
 def test_impact_of_a_lagging_broker_includes_the_partitions_of_every_affected_topic() -> None:
     problems = check(cluster(*(with_isr(f"app-{number}", (2, 3)) for number in range(80))))
 
     assert counted(problems) == ["amber broker-catching-up:1"]
-    assert problems.by_key["broker-catching-up:1"].effect.partitions == 80
+    assert problems.by_key["broker-catching-up:1"].impact.partitions == 80
 
 
 def test_single_under_replicated_topic_is_reported_as_a_topic_problem_that_names_the_broker() -> None:

@@ -62,7 +62,7 @@ def test_missing_broker_is_reported_as_one_problem_that_counts_all_affected_part
     )
     (problem,) = detect(seen).counted_problems
     assert (problem.key, problem.severity, problem.since) == ("broker-missing:3", Severity.RED, 50.0)
-    assert problem.effect == ProblemImpact(
+    assert problem.impact == ProblemImpact(
         offline=1,
         refuse_writes=3,
         one_from_refusing=6,
@@ -75,9 +75,9 @@ def test_missing_broker_is_reported_as_one_problem_that_counts_all_affected_part
 
 def test_missing_broker_problem_names_a_topic_only_if_exactly_one_topic_rejects_writes():
     refusing = topic("bills", 3, isr=(1,), min_isr=2)
-    assert detect(snapshot(refusing, missing=[3])).worst.effect.topic == "bills"
-    assert detect(snapshot(refusing, topic("cash", isr=(1,)), missing=[3])).worst.effect.topic is None
-    assert detect(snapshot(topic("orders", isr=(1, 2)), missing=[3])).worst.effect.topic is None
+    assert detect(snapshot(refusing, missing=[3])).worst.impact.topic == "bills"
+    assert detect(snapshot(refusing, topic("cash", isr=(1,)), missing=[3])).worst.impact.topic is None
+    assert detect(snapshot(topic("orders", isr=(1, 2)), missing=[3])).worst.impact.topic is None
 
 
 def test_missing_broker_that_blocks_no_clients_is_a_warning():
@@ -89,7 +89,7 @@ def test_unhealthy_partitions_are_reported_per_topic_if_all_brokers_are_up():
         topic("orders", 3, isr=(1, 3), min_isr=3), topic("late", isr=(1, 2), min_isr=1), only_replica_on(2)
     )
     problems = [
-        (problem.kind, problem.about.topic, problem.severity) for problem in detect(seen).counted_problems
+        (problem.kind, problem.subject.topic, problem.severity) for problem in detect(seen).counted_problems
     ]
     assert problems == [
         (ProblemKind.UNDER_MIN_ISR, "orders", Severity.RED),
@@ -102,7 +102,7 @@ def test_unhealthy_topics_after_the_first_fifty_are_grouped_into_one_problem():
     seen = snapshot(*(topic(f"topic-{number:03}", 2, isr=(1, 2), min_isr=1) for number in range(70)))
     cause, *problems = detect(seen).problems
     assert (cause.key, len(problems)) == ("broker-catching-up:3", 51)
-    assert sum(problem.effect.lack_a_copy for problem in problems) == 140
+    assert sum(problem.impact.lack_a_copy for problem in problems) == 140
 
 
 def test_worst_topics_are_listed_individually_when_many_are_affected():
@@ -113,7 +113,7 @@ def test_worst_topics_are_listed_individually_when_many_are_affected():
         "broker-catching-up:3",
         "under-min-isr:worse",
     ]
-    assert seen.by_key["under-replicated:*"].effect.lack_a_copy == 22
+    assert seen.by_key["under-replicated:*"].impact.lack_a_copy == 22
 
 
 def test_partition_being_reassigned_is_not_reported_as_under_replicated():
@@ -124,7 +124,7 @@ def test_partition_being_reassigned_is_not_reported_as_under_replicated():
 def test_partition_under_min_isr_is_reported_even_during_a_reassignment():
     moving = replace(topic("orders", 2, isr=(1,), min_isr=2), moving=(0, 1))
     worst = detect(snapshot(moving)).worst
-    assert (worst.key, worst.effect.refuse_writes) == ("under-min-isr:orders", 2)
+    assert (worst.key, worst.impact.refuse_writes) == ("under-min-isr:orders", 2)
 
 
 def test_nearly_full_disk_gets_a_warning_and_a_full_or_failed_disk_is_critical():
@@ -134,7 +134,7 @@ def test_nearly_full_disk_gets_a_warning_and_a_full_or_failed_disk_is_critical()
         3: (LogDirUsage("/d", "KafkaStorageException", None, None),),
     }
     seen = replace(snapshot(topic("well")), sizes=DiskSizes(1, {}, brokers))
-    problems = {problem.key: (problem.severity, problem.effect.used) for problem in detect(seen).problems}
+    problems = {problem.key: (problem.severity, problem.impact.used) for problem in detect(seen).problems}
     assert problems == {
         "disk-full:1:/e": (Severity.AMBER, 0.4),
         "disk-full:2:/b": (Severity.AMBER, 0.9),
@@ -151,9 +151,9 @@ def test_failed_log_directory_is_reported_as_the_cause_of_its_unhealthy_partitio
         "log-directory-failed:3:/d",
         "under-replicated:late",
     ]
-    assert view.worst.effect == ProblemImpact(offline=1, one_from_refusing=2, under_replicated=2)
+    assert view.worst.impact == ProblemImpact(offline=1, one_from_refusing=2, under_replicated=2)
     lacking = view.of(ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_REPLICATED)
-    causes = {problem.about.topic: problem.explained_by for problem in lacking}
+    causes = {problem.subject.topic: problem.explained_by for problem in lacking}
     assert causes == {"audit": view.worst.key, "orders": view.worst.key, "late": None}
 
 
@@ -205,9 +205,9 @@ def test_dead_bootstrap_server_is_no_evidence_against_the_brokers_that_zookeeper
 
     seen = with_missing(3)
     problem = detect(seen).by_key["cluster-unreachable"]
-    assert (problem.effect.offline, problem.may_be_running) == (0, True)
+    assert (problem.impact.offline, problem.may_be_running) == (0, True)
     assert broker_health(seen, seen.brokers[0]).condition is NodeCondition.UNKNOWN
-    assert detect(with_missing(1, 2, 3)).by_key["cluster-unreachable"].effect.offline == 3
+    assert detect(with_missing(1, 2, 3)).by_key["cluster-unreachable"].impact.offline == 3
 
 
 def test_unreachable_cluster_counts_as_one_problem_instead_of_one_per_missing_broker():

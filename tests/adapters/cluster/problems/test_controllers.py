@@ -82,8 +82,8 @@ def test_losing_two_of_three_voters_is_reported_as_one_critical_problem():
     )
     (worst,) = view.counted_problems
     assert (worst.key, worst.severity, worst.since) == ("no-controller", Severity.RED, 524.0)
-    assert (worst.about, worst.next) == (ProblemSubject(controllers=(101, 102)), SuggestedAction.START)
-    assert worst.effect == ProblemImpact(may_fail=-1, count=3)
+    assert (worst.subject, worst.next) == (ProblemSubject(controllers=(101, 102)), SuggestedAction.START)
+    assert worst.impact == ProblemImpact(may_fail=-1, count=3)
     assert [(each.key, each.since, each.explained_by) for each in view.problems[1:]] == [
         ("controller-missing:102", 500.0, "no-controller"),
         ("controller-missing:101", 524.0, "no-controller"),
@@ -105,7 +105,7 @@ def test_advice_is_to_wait_only_if_most_voters_agree_on_a_leader(leaders, is_ele
         for node, leader in enumerate(leaders, 101)
     )
     (problem,) = detect(leaderless(*probes)).problems
-    assert (problem.about.controllers, problem.next, problem.effect.may_fail) == (
+    assert (problem.subject.controllers, problem.next, problem.impact.may_fail) == (
         (),
         SuggestedAction.WAIT if is_elected else SuggestedAction.INVESTIGATE,
         None,
@@ -116,12 +116,12 @@ def test_controllers_unreachable_from_this_host_are_not_counted_as_down():
     (problem,) = detect(
         leaderless(*(controller_probe(each, responds=None) for each in (101, 102, 103)))
     ).problems
-    assert (problem.next, problem.effect.may_fail) == (SuggestedAction.INVESTIGATE, None)
+    assert (problem.next, problem.impact.may_fail) == (SuggestedAction.INVESTIGATE, None)
 
 
 def test_no_controller_is_blamed_for_a_leaderless_quorum_until_the_controllers_are_probed():
     (problem,) = detect(leaderless()).problems
-    assert (problem.about, problem.next, problem.effect) == (
+    assert (problem.subject, problem.next, problem.impact) == (
         ProblemSubject(),
         SuggestedAction.INVESTIGATE,
         ProblemImpact(),
@@ -144,7 +144,7 @@ def test_warning_about_a_down_voter_says_how_many_more_voters_may_fail(voters: S
         "connection refused",
         SuggestedAction.START,
     )
-    assert problem.effect == ProblemImpact(may_fail=may_fail)
+    assert problem.impact == ProblemImpact(may_fail=may_fail)
 
 
 @pytest.mark.parametrize(("responds", "may_fail"), [(False, -1), (True, 0)])
@@ -155,7 +155,7 @@ def test_lost_quorum_majority_is_reported_before_the_quorum_leader_resigns(respo
         controller_probe(103, 990.0, responds=responds),
     )
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102, 103))
-    assert [problem.effect.may_fail for problem in detect(seen).problems] == [may_fail, may_fail]
+    assert [problem.impact.may_fail for problem in detect(seen).problems] == [may_fail, may_fail]
 
 
 def test_advice_is_to_investigate_if_a_voter_responds_but_lags():

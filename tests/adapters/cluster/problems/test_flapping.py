@@ -36,7 +36,7 @@ def test_broker_is_reported_as_flapping_after_four_outages_until_it_stabilizes()
     detector = after_cycles(4, DOWN)
 
     (problem,) = detector.check(HEALTHY, now=NOW + 10).counted_problems
-    assert (problem.key, problem.effect.count, problem.since) == ("broker-flapping:2", 4, NOW - 270)
+    assert (problem.key, problem.impact.count, problem.since) == ("broker-flapping:2", 4, NOW - 270)
     assert counted(detector.check(HEALTHY, now=NOW + 299)) == ["amber broker-flapping:2"]
     assert detector.changes_at == NOW + 300
     assert counted(detector.check(HEALTHY, now=NOW + 300)) == []
@@ -78,12 +78,12 @@ def test_flapping_broker_problem_counts_the_partitions_that_are_still_out_of_syn
     catching_up = cluster(with_isr("a", (1, 3)), with_isr("b", (1, 3)))
 
     (problem,) = detector.check(catching_up, now=NOW + 10).counted_problems
-    assert (problem.key, problem.effect.one_from_refusing, problem.effect.count) == (
+    assert (problem.key, problem.impact.one_from_refusing, problem.impact.count) == (
         "broker-flapping:2",
         2,
         4,
     )
-    assert detector.check(HEALTHY, now=NOW + 20).by_key[problem.key].effect.partitions == 0
+    assert detector.check(HEALTHY, now=NOW + 20).by_key[problem.key].impact.partitions == 0
 
 
 @pytest.mark.parametrize(("has_no_controller", "stale_s"), [(False, 1), (True, 20)])
@@ -136,4 +136,4 @@ def test_zookeeper_controllers_own_drop_counts_once_its_successor_is_elected() -
         after_cycles(4, vacant, replace(vacant), elected).check(HEALTHY, now=NOW + 10).counted_problems
     )
 
-    assert (problem.key, problem.effect.count) == ("broker-flapping:2", 4)
+    assert (problem.key, problem.impact.count) == ("broker-flapping:2", 4)

@@ -25,6 +25,6 @@ def test_silent_controller_is_not_down_if_its_broker_is_the_last_one(
 
     lost_quorum, *missing = check_controllers(snapshot)
 
-    assert lost_quorum.about.controllers == tuple(each.about.controller for each in missing) == blamed
+    assert lost_quorum.subject.controllers == tuple(each.subject.controller for each in missing) == blamed
     states = {probe.id: probed_voter_health(snapshot, probe).condition for probe in snapshot.controllers}
     assert tuple(node for node, state in states.items() if state is NodeCondition.DOWN) == blamed

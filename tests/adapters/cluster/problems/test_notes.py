@@ -48,7 +48,7 @@ def test_note_suggests_another_replica_only_if_a_broker_can_take_it(brokers: int
 
 def test_first_fifty_single_replica_topics_are_named_and_the_rest_are_grouped() -> None:
     reported = notes(kraft([topic(f"t{number:03}", [partition(0, (2,))]) for number in range(600)]))
-    assert [problem.about.topic for problem in reported[:50]] == [f"t{number:03}" for number in range(50)]
+    assert [problem.subject.topic for problem in reported[:50]] == [f"t{number:03}" for number in range(50)]
     assert [problem_title(problem) for problem in reported[50:]] == ["550 more topics cannot lose a broker"]
 
 
@@ -73,7 +73,7 @@ def test_mixed_broker_versions_are_informational() -> None:
 def test_down_broker_without_replicas_is_merely_informational(state: BrokerState) -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, state))
     (note,) = notes(kraft([topic("a")], brokers=brokers))
-    assert (note.about.broker, note.next, shell_step(note)) == (
+    assert (note.subject.broker, note.next, shell_step(note)) == (
         4,
         SuggestedAction.UNREGISTER,
         "start it, or unregister 4",
@@ -85,7 +85,7 @@ def test_down_broker_without_replicas_is_merely_informational(state: BrokerState
 def test_advice_in_zookeeper_mode_is_to_start_a_down_broker_that_has_no_replicas() -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, BrokerState.MISSING))
     (note,) = notes(zookeeper([topic("a")], brokers=brokers))
-    assert (note.about.broker, note.next) == (4, SuggestedAction.START)
+    assert (note.subject.broker, note.next) == (4, SuggestedAction.START)
 
 
 def test_pending_deletion_names_the_broker_or_reassignment_that_blocks_it() -> None:

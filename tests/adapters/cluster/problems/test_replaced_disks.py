@@ -46,8 +46,8 @@ def test_replacing_the_disk_of_the_only_replica_is_critical_and_reports_possible
 
     (problem,) = following(ORDERS, SOLO).check(returned, now=NOW).counted_problems
 
-    assert (problem.key, problem.severity, problem.effect.may_have_lost) == (KEY, "red", 1)
-    assert (problem.about.directory_id, problem.about.new_directory_id) == (OLD_DISK, NEW_DISK)
+    assert (problem.key, problem.severity, problem.impact.may_have_lost) == (KEY, "red", 1)
+    assert (problem.subject.directory_id, problem.subject.new_directory_id) == (OLD_DISK, NEW_DISK)
     assert all(fact in (problem.reason or "") for fact in ("of solo-0;", "10.0.0.13:9092", "10.0.0.13:9999"))
 
 
@@ -94,7 +94,7 @@ def test_offline_partition_is_blamed_on_the_replaced_disk_that_held_its_only_rep
 
     (problem,) = following(SOLO).check(cluster(offline, replicas=ON_NEW_DISK), now=NOW).counted_problems
 
-    assert (problem.key, problem.effect.offline, problem.effect.may_have_lost) == (KEY, 1, 1)
+    assert (problem.key, problem.impact.offline, problem.impact.may_have_lost) == (KEY, 1, 1)
 
 
 def test_partition_outage_long_after_a_disk_replacement_is_a_separate_problem() -> None:
@@ -192,7 +192,7 @@ def test_voter_with_a_replaced_disk_does_not_count_towards_the_quorum_majority()
 
     (problem,) = ProblemDetector().check(leaderless, now=NOW).counted_problems
 
-    assert (problem.next, problem.about.controllers) == (SuggestedAction.START, (102,))
+    assert (problem.next, problem.subject.controllers) == (SuggestedAction.START, (102,))
 
 
 @pytest.mark.parametrize(("log_end", "step"), [(None, "start controller 103"), (5_000, "inspect")])

@@ -19,7 +19,7 @@ from tests.tui.builders import NOW, partition, topic
 
 def causes(snapshot: ClusterSnapshot) -> dict[str, tuple[int, ...]]:
     return {
-        each.key: each.about.peers for each in ProblemDetector().check(snapshot, now=NOW).counted_problems
+        each.key: each.subject.peers for each in ProblemDetector().check(snapshot, now=NOW).counted_problems
     }
 
 
@@ -34,7 +34,7 @@ def test_broker_that_loses_several_peers_is_the_only_cause(seed: int) -> None:
 
     assert causes(snapshot) == {f"broker-isolated:{victim}": tuple(sorted(peers))}
     (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
-    assert problem.effect.partitions == snapshot.topics.health.unhealthy
+    assert problem.impact.partitions == snapshot.topics.health.unhealthy
     assert problem.next is SuggestedAction.CHECK_NETWORK
 
 

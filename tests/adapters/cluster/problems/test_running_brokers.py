@@ -111,7 +111,7 @@ def test_advice_is_not_to_start_a_running_broker_even_if_the_start_order_is_unkn
     snapshot = cluster(offline, states=dict.fromkeys((2, 3), BrokerState.MISSING), faults=faults)
 
     problems = {
-        each.about.broker: each for each in ProblemDetector().check(snapshot, now=NOW).counted_problems
+        each.subject.broker: each for each in ProblemDetector().check(snapshot, now=NOW).counted_problems
     }
 
     assert problems[3].start_first == ()
@@ -140,7 +140,7 @@ def test_advice_for_a_stale_replica_is_not_to_start_a_running_broker_first(what:
 
     problems = ProblemDetector().check(snapshot, now=NOW).counted_problems
 
-    assert [shell_step(each) for each in problems if each.about.broker == 2] == [f"{step} broker 3 first"]
+    assert [shell_step(each) for each in problems if each.subject.broker == 2] == [f"{step} broker 3 first"]
 
 
 @pytest.mark.parametrize(

@@ -24,7 +24,7 @@ def test_certificate_problem_shared_by_many_brokers_is_reported_once() -> None:
     soon, later = problems(
         expiring("one:9093", 20), expiring("two:9093", 20), expiring("of this client", 3, is_urgent=True)
     )
-    assert (soon.severity, problem_title(soon), describe_effect(soon.effect)) == (
+    assert (soon.severity, problem_title(soon), describe_effect(soon.impact)) == (
         Severity.RED,
         "certificate expiry: this client",
         "expires in 3d",

@@ -53,6 +53,6 @@ def group(*parts: PartitionFacts, **given: Any) -> GroupFacts:
     members = given.pop("members", tuple(owners.values()))
     rosters = (Roster(NOW - 600, {one.id: one.client_id for one in members}),)
     return GroupFacts(
-        "billing", NOW, parts=parts, members=members,
+        "billing", NOW, partitions=parts, members=members,
         **{"state": "Stable" if members else "Empty", "rosters": rosters, **given},
     )  # fmt: skip

@@ -120,14 +120,14 @@ async def test_commit_time_is_read_from_the_offsets_topic_after_a_long_gap_betwe
             facts = await watching.poll()
         finally:
             await pool.close()
-    assert facts.parts[0].moved_at == 2_000
-    assert facts.parts[0].watched_s < facts.watched_s
+    assert facts.partitions[0].moved_at == 2_000
+    assert facts.partitions[0].watched_s < facts.watched_s
 
 
 async def test_group_inspection_sends_only_read_requests() -> None:
     broker = Coordinator(["g"])
     facts = await poll_group(broker)
-    assert max(part.watched_s for part in facts.parts) < PATIENCE_S
+    assert max(part.watched_s for part in facts.partitions) < PATIENCE_S
     assert set(broker.keys()) <= READS_ONLY
 
 
@@ -139,5 +139,5 @@ async def test_the_lag_of_a_share_group_is_the_one_that_its_coordinator_reports(
         return {"g": GroupReport(None, {(TOPIC, 0): Committed(COMMITTED, lag)})}
 
     monkeypatch.setattr(inspection, "read_groups", read_groups)
-    (part,) = (await poll_group(Coordinator(["g"]))).parts
+    (part,) = (await poll_group(Coordinator(["g"]))).partitions
     assert (part.lag, part.unread is None) == (lag, not lag)

@@ -99,7 +99,7 @@ def test_commit_history_is_read_at_most_twice_per_consumer_stall() -> None:
 
     assert next_to_read(detail(LagStatus.OK, 5.0, None)) is None
     assert [next_to_read(stands), next_to_read(stands)] == ["g", None]
-    late = replace(stands, parts=(replace((stands.parts or ())[0], behind_s=400.0),))
+    late = replace(stands, partitions=(replace((stands.partitions or ())[0], behind_s=400.0),))
     assert [next_to_read(late), next_to_read(late), next_to_read(stands)] == ["g", None, None]
     assert next_to_read(detail(LagStatus.OK, 5.0, None)) is None
     assert next_to_read(stands) == "g"

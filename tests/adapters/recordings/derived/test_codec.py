@@ -50,7 +50,7 @@ from tests.adapters.recordings.first_release import FIRST_RELEASE
 def counted_keys(player: Player) -> list[str]:
     problems = player.shown.problems()
     assert problems is not None
-    return [each.key for each in problems.counted_problems if each.about.group or each.about.connector]
+    return [each.key for each in problems.counted_problems if each.subject.group or each.subject.connector]
 
 
 def test_seeking_in_a_replay_restores_the_groups_connectors_and_problems_at_the_target_time(

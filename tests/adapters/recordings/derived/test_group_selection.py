@@ -26,7 +26,7 @@ def test_consumer_group_with_too_many_partitions_is_not_recorded() -> None:
 
 
 def test_consumers_of_a_topic_are_marked_incomplete_if_some_group_offsets_were_not_recorded() -> None:
-    view = groups(group("a", 0.0), replace(group("b", 0.0), parts=None))
+    view = groups(group("a", 0.0), replace(group("b", 0.0), partitions=None))
     readers = recorded_topic_consumers("topic-1", view)
     assert (readers.names, readers.checked, readers.of, readers.is_complete) == ({"a"}, 1, 2, False)
     none = recorded_topic_consumers("topic-2", groups(group("a", 0.0)))

@@ -41,7 +41,7 @@ def test_recording_groups_with_100_000_partitions_takes_under_150_mb_per_hour(tm
     player = Player(Recording(tmp_path / "r"))
     player.seek(player.tape.ends_at - 1)
     assert (
-        sum(len(detail.parts or ()) for detail in player.shown.groups().details.values())
+        sum(len(detail.partitions or ()) for detail in player.shown.groups().details.values())
         == GROUPS * PARTITIONS
     )
     assert (tmp_path / "r").stat().st_size * 3_600 / SECONDS < 150e6

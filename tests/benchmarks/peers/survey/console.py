@@ -15,7 +15,7 @@ from tests.benchmarks.peers.survey.lab import Lab, app_topics
 from tests.benchmarks.peers.survey.row import Size
 from tests.support.programs.terminal import NeverShown, Terminal
 
-UNTIMED: Final = frozenset({"connectors", "mirror", "dlq", "moves", "may-stop"})
+UNTIMED: Final = frozenset({"connectors", "mirror", "dlq", "reassignments", "safe-to-stop"})
 """The screens that need other servers, and the other names of screens."""
 _WITHIN_S: Final = 30
 

@@ -85,7 +85,7 @@ async def test_group_that_makes_no_progress_is_reported_as_stuck_only_if_it_has_
         seen = await check_groups(cluster, snapshot, 0.5)
         await pool.close()
     problems = ProblemDetector().check(snapshot, seen, now=NOW)
-    assert [(one.kind, one.about.group) for one in problems.problems if one.about.group] == [
+    assert [(one.kind, one.subject.group) for one in problems.problems if one.subject.group] == [
         (ProblemKind.GROUP_STUCK, "read"),
         (ProblemKind.GROUP_BEHIND, "left"),
         (ProblemKind.GROUP_BEHIND, "read"),  # A note for the partitions that are not assigned.
@@ -112,4 +112,4 @@ async def test_group_that_stopped_minutes_before_the_check_is_listed(
         seen = await check_groups(cluster, snapshot)
         await pool.close()
     problems = ProblemDetector().check(snapshot, seen, now=NOW).problems
-    assert [one.severity for one in problems if one.about.group] == expected
+    assert [one.severity for one in problems if one.subject.group] == expected

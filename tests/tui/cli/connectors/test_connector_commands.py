@@ -76,9 +76,9 @@ def test_connector_create_sends_the_initial_state_given_in_the_json_file(
 
 
 def test_sink_connector_lag_is_shown_as_a_dash_if_no_offsets_are_committed() -> None:
-    assert lag_texts(GroupDetail("connect-bad", parts=())) == lag_texts(None) == ("-", "-")
+    assert lag_texts(GroupDetail("connect-bad", partitions=())) == lag_texts(None) == ("-", "-")
     read = GroupPartition("orders", 0, 5, 7, None, lag=2, behind_s=60)
-    assert lag_texts(GroupDetail("connect-good", parts=(read,))) == ("2", "1m")
+    assert lag_texts(GroupDetail("connect-good", partitions=(read,))) == ("2", "1m")
 
 
 def test_connector_describe_shows_why_a_task_failed_without_revealing_secrets(stub: StubWorker) -> None:

@@ -142,7 +142,7 @@ def test_alert_annotations_have_summary_impact_and_next_step() -> None:
         ProblemKind.GROUP_STUCK,
         ProblemSubject(group="a b"),
         Severity.RED,
-        effect=ProblemImpact(records=7),
+        impact=ProblemImpact(records=7),
         next=SuggestedAction.WHY,
     )
     assert alert_annotations("prod eu", stuck) == {

@@ -174,7 +174,7 @@ def test_health_panel_shows_full_details_only_for_the_worst_problem() -> None:
             ProblemKind.GROUP_BEHIND,
             ProblemSubject(group=f"g{at}"),
             Severity.AMBER,
-            effect=ProblemImpact(records=9 - at),
+            impact=ProblemImpact(records=9 - at),
             next=SuggestedAction.WHY,
         )
         for at in range(6)
@@ -473,7 +473,7 @@ def test_group_panel_explains_why_it_cannot_show_any_lag() -> None:
     assert label(new) == "2 groups, loading…"
     assert label(new, secret) == "2 groups, lag unknown: requires Describe on Topic"
     assert label(new, detail("secret", part(0, None, 5))) == "2 groups, no committed offsets"
-    unread = replace(detail("secret"), parts=None, reason="no answer")
+    unread = replace(detail("secret"), partitions=None, reason="no answer")
     assert label(new, unread) == "2 groups, offsets could not be read"
     assert label(new, detail("secret", part(0, 5, None))) == "2 groups, waiting for end offsets"
 

@@ -42,7 +42,7 @@ def affected_lines(
         damage = run_steps_sync(
             ImpactScanner(about.broker).find(without_broker_2(snapshot or small()).topics)
         )
-    problem = Problem(kind, about, Severity.RED, effect=effect)
+    problem = Problem(kind, about, Severity.RED, impact=effect)
     return [
         plain(line)
         for line in affected_client_lines(problem, damage, KnownClients(readers, GROUPS, CONNECTORS))

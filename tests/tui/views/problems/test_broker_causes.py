@@ -109,7 +109,7 @@ def test_isolated_controller_is_the_cause_even_if_only_one_topic_has_traffic() -
 
     (cause,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
 
-    assert (cause.key, cause.effect.may_stall) == ("broker-isolated:1", 2)
+    assert (cause.key, cause.impact.may_stall) == ("broker-isolated:1", 2)
 
 
 def test_controller_that_cannot_connect_to_its_peers_is_the_cause_although_they_reach_it() -> None:
@@ -124,7 +124,7 @@ def test_controller_that_cannot_connect_to_its_peers_is_the_cause_although_they_
 
     (cause,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
 
-    assert (cause.key, cause.about.peers) == ("broker-isolated:1", (2, 3))
+    assert (cause.key, cause.subject.peers) == ("broker-isolated:1", (2, 3))
 
 
 def test_status_fails_for_a_fenced_broker_only_if_it_serves_stale_metadata() -> None:

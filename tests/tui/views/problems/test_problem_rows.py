@@ -54,7 +54,7 @@ def test_reason_of_a_note_takes_no_space_from_the_titles(width: int) -> None:
         single = Problem(
             ProblemKind.ONE_COPY, ProblemSubject(topic="commerce.emea-accounts.events.v1"), Severity.NOTE
         )
-        no_spare = replace(single, about=ProblemSubject(topic="audit"), min_isr=3, reason=reason)
+        no_spare = replace(single, subject=ProblemSubject(topic="audit"), min_isr=3, reason=reason)
         return ProblemListRows([single, no_spare], width, UTC, NOW, lambda command: "W", lambda key: 0.0)
 
     rows = shown("min.insync.replicas is 3, so acks=all writes need every replica")

@@ -74,7 +74,7 @@ async def test_filter_and_rate_limit_set_on_a_stopped_tail_apply_when_it_resumes
         await publish_tail(ui, tails.last, places=(PartitionPosition(0, 0, 17, 17, is_read=True),))
         view = await stop_in_background(ui)
         view.set_filter("key=c7")
-        view.run_with_argument("budget", "20")
+        view.run_with_argument("rate-limit", "20")
         view.run_command("follow")
         await ui.until(lambda: tails.count == 2)
         spec = tails.last.spec

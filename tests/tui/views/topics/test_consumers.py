@@ -76,7 +76,7 @@ def test_groups_column_says_none_only_if_the_offsets_of_every_group_are_known() 
         groups(REPORTS, stale_coordinators=frozenset({1})),
         groups(REPORTS, faults=(ReadFailure("list of groups", "broker 1", "no answer", NOW),)),
         groups(hidden),
-        groups(replace(REPORTS, parts=None)),
+        groups(replace(REPORTS, partitions=None)),
         view(listed("reports"), listed("new"), details={"reports": REPORTS}),
     ):
         assert consumers_cell("clicks", unsure) == "?"

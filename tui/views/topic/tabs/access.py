@@ -73,7 +73,7 @@ class AccessTab(TopicTab):
 
     def offers(self) -> frozenset[str]:
         """Return the names of the commands that add an ACL and open the selected principal."""
-        return frozenset({"add-rule", *({"open"} if self.table.cursor_key is not None else ())})
+        return frozenset({"add", *({"open"} if self.table.cursor_key is not None else ())})
 
     def open_row(self) -> None:
         """Show which ACLs determine the selected principal's permissions on the topic."""
