@@ -149,7 +149,7 @@ def test_console_can_reset_and_delete_the_offsets_of_a_group_and_then_delete_the
     command = ktui("-b", real.cluster.bootstrap_servers)
     with Terminal(command, columns=80, rows=24, env=real.env) as terminal:
         terminal.wait_for("● OK", 60)
-        go(terminal, f"group {group.name}", has(group.topic, "no consumers"))
+        go(terminal, f"group {group.name}", has(group.topic, "no members"))
         terminal.press("R")
         submit_form(terminal, "Reset offsets", "left")
         confirm_plan(terminal, "3 → 0", "yes", "Reset the offsets of")

@@ -33,7 +33,7 @@ RECORDS: Final = 10
 COMMITTED: Final = 3
 NAME: Final = re.compile(r"group-\d{5}")
 WHOLE_ROW: Final = re.compile(
-    rf"group-\d{{5}} +(?i:Empty|no consumers) +\d+[smh] +{RECORDS - COMMITTED} .* 0\W*$"
+    rf"group-\d{{5}} +(?i:Empty|no members|no consumers) +\d+[smh] +{RECORDS - COMMITTED} .* 0\W*$"
 )
 """Matches the name, state, time lag, lag and member count, which the scrollbar may touch."""
 

@@ -11,7 +11,7 @@ from ktui.adapters.groups.verdict import group_status
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.group_cells import state_cell
-from ktui.tui.cells.lag_cells import CATCHES_UP, NO_MEMBERS, is_behind, status_cell
+from ktui.tui.cells.lag_cells import CATCHES_UP, NO_CONSUMERS, NO_MEMBERS, is_behind, status_cell
 from ktui.widgets.text.cells import TextRun, Tone
 
 
@@ -60,6 +60,6 @@ def toned_status(status: TextRun, problem_tone: Tone | None) -> TextRun:
     """Color a group's status like its problem. Without one, it is never red, and a stopped group is muted."""
     if problem_tone is not None:
         return status if status.tone is Tone.MUTED else TextRun(status.text, problem_tone)
-    if status.text.lower() == NO_MEMBERS and status.tone is not Tone.MUTED:
+    if status.text.lower() == NO_CONSUMERS and status.tone is not Tone.MUTED:
         return TextRun(status.text.lower(), Tone.MUTED, value=status.text)
     return TextRun(status.text, Tone.WARN) if status.tone is Tone.BAD else status

@@ -56,10 +56,11 @@ _UNDECIDED: Final = (None, LagStatus.OK, LagStatus.WARNING)
 _TREND_MEMORY_S: Final = 90.0
 """How long after the last member was seen its commits can still shape the trend."""
 LATE: Final = "lagging"
-NO_MEMBERS: Final = STATUS_WORDS[LagStatus.STOPPED].lower()
-"""Kafka's `Empty`. It has the same name whether or not records are waiting."""
-_EMPTY_STATUS: Final = TextRun(NO_MEMBERS, Tone.MUTED, value="no members")
-"""Exports and piped text have no color to distinguish it from a stopped group."""
+NO_MEMBERS: Final = "no members"
+"""Kafka's `Empty`, for a group that has not been found to be stopped with records waiting."""
+NO_CONSUMERS: Final = STATUS_WORDS[LagStatus.STOPPED].lower()
+"""The status of a stopped group where it is muted, or where all states are in lowercase."""
+_EMPTY_STATUS: Final = TextRun(NO_MEMBERS, Tone.MUTED)
 
 
 def lag_cell(detail: GroupDetail | None) -> TextRun:

@@ -30,7 +30,7 @@ SCREEN_PATTERNS: Final = {
     "topics": r"orders +\d",
     "partitions": r"orders +2 +\d",
     "problems": "No problems found so far",
-    "groups": f"{GROUP} +(?i:no consumers)",
+    "groups": f"{GROUP} +(?i:no members|no consumers)",
     "events": "No events since the console started",
     "tail": "c1 +first",
     "quorum": "Controller +not reported by this server",

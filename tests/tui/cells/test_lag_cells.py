@@ -23,7 +23,7 @@ def test_group_with_growing_lag_is_labelled_as_lagging_only_if_its_time_lag_is_h
 @pytest.mark.parametrize("committed", [995, 1_000])
 def test_group_status_reports_the_lack_of_members_even_if_the_lag_is_zero(committed: int) -> None:
     group = detail("billing", part(0, committed, 1_000, status=LagStatus.OK, behind_s=1.0), members=())
-    assert status_cell(group).text == "no consumers"
+    assert status_cell(group).text == "no members"
 
 
 def test_group_status_is_an_ellipsis_while_the_time_lag_is_unknown() -> None:
@@ -63,4 +63,4 @@ def test_filters_and_exports_distinguish_an_empty_group_without_lag_from_a_stopp
         for each in (idle, stopped)
     ]
     assert ["no consumers" in map(str.lower, each) for each in states] == [False, True]
-    assert status_cell(idle).value == "no members"
+    assert status_cell(idle).text == "no members"

@@ -74,7 +74,7 @@ def test_group_partition_rows_are_built_on_demand(monkeypatch: pytest.MonkeyPatc
 
 @pytest.mark.parametrize(
     ("state", "status"),
-    [({}, "keeping up"), ({"is_empty": True}, "no consumers"), ({"is_stale": True}, "unknown")],
+    [({}, "keeping up"), ({"is_empty": True}, "no members"), ({"is_stale": True}, "unknown")],
 )
 def test_partition_is_shown_as_keeping_up_only_if_its_group_has_members_and_fresh_data(
     state: dict[str, bool], status: str

@@ -312,7 +312,7 @@ def test_empty_group_has_one_name_on_all_screens() -> None:
         topic_group_row("idle", idle.partitions[0].topic, groups).cells,
         summary_lines(group, idle)[0],
     ):
-        assert {"no consumers", "Empty"} & set(map(plain, cells)) == {"no consumers"}
+        assert {"no members", "no consumers", "Empty"} & set(map(plain, cells)) == {"no members"}
 
 
 @pytest.mark.parametrize(

@@ -65,7 +65,7 @@ def _indented_table(
 
 
 def _printed_text(run: TextRun) -> str:
-    """Return a run's text. Piped text has the exported status of an empty group, which scripts match."""
+    """Return a run's text. Piped text has Kafka's name for an empty group, which scripts match."""
     if run.text == NO_MEMBERS and isinstance(run.value, str) and output_width() is None:
         return run.value
     return resolve_placeholder(run.text)

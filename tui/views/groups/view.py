@@ -15,7 +15,7 @@ from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest, GroupsSna
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.group_attention import attention_rank, problem_tones
 from ktui.tui.cells.group_cells import group_state
-from ktui.tui.cells.lag_cells import LATE, NO_MEMBERS, is_behind, lag_cell
+from ktui.tui.cells.lag_cells import LATE, is_behind, lag_cell
 from ktui.tui.cells.offline_lag import (
     offline_in,
 )
@@ -281,8 +281,7 @@ def _group_states(group: GroupListing, groups: GroupsSnapshot) -> tuple[str, ...
     detail = groups.details.get(group.name)
     lagging = (LATE,) if detail is not None and is_behind(detail) else ()
     return (
-        # `is:no-consumers` finds the stopped groups, whose status is in capitals. `is:empty` finds all.
-        *(state for state in displayed_states(rows.group_status_cell(group, detail)) if state != NO_MEMBERS),
+        *displayed_states(rows.group_status_cell(group, detail)),
         group_state(group, detail) or "",
         *lagging,
     )

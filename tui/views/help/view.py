@@ -73,7 +73,7 @@ _GROUP_HELP: Final = (
     "BEYOND END: the committed offset is past the end offset, because the topic was recreated or lost records. "
     "The lag is undefined, and auto.offset.reset determines where consumers resume.",
     "RECORDS LOST: records were deleted before the group consumed them.",
-    "no consumers (gray): the group is empty, which is not a problem so far.",
+    "no members (OK): the group is empty, which is not a problem so far.",
     "no commits: members have partitions assigned, but have not committed any offsets.",
     "unknown: the group's coordinator is unavailable.",
     "… : the group has been observed for less than 20 seconds.",

@@ -27,6 +27,7 @@ from ktui.tui.cells.group_attention import (
 )
 from ktui.tui.cells.lag_cells import (
     CATCHES_UP,
+    NO_CONSUMERS,
     NO_MEMBERS,
     READING,
     is_behind,
@@ -54,7 +55,7 @@ _ROOMY_NAME_WIDTH: Final = 20
 GROUPS: Final = Location(ScreenName.GROUPS)
 _STATUS_LABELS: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
     LagStatus.BEYOND_END: ("offset beyond log end", Tone.BAD),
-    LagStatus.STOPPED: (NO_MEMBERS, Tone.WARN),
+    LagStatus.STOPPED: (NO_CONSUMERS, Tone.WARN),
     LagStatus.STALLED: ("stuck: no commits", Tone.BAD),
     LagStatus.OPEN_TRANSACTION: ("open transaction", Tone.WARN),
     LagStatus.REWIND: ("rewound", Tone.WARN),

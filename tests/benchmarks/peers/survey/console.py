@@ -33,7 +33,7 @@ def steps(size: Size) -> Iterator[Step]:
     yield Step("overview", "", r"Consumer groups +[\d,]+")
     yield from _table("topics", r"Topics +\d+ .*NAME +PART.*▌", last, rf"Topics +1 of.*{last}")
     yield from _table("partitions", r"Partitions +[\d,]+ of.*app-0", last, r"Partitions +4 of")
-    yield from _table("groups", r"g-\d+ +no consumers +\S+ +\d", "g-0099", r"Groups +1 of")
+    yield from _table("groups", r"g-\d+ +no (?:members|consumers) +\S+ +\d", "g-0099", r"Groups +1 of")
     yield from _table("acls", r"ACLs +[\d,]+ of.*User:", "app-0049", r"ACLs +10 of")
     for name, shown in {
         "brokers": r"Brokers +3.*127\.0\.0\.1",

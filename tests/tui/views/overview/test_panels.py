@@ -296,11 +296,10 @@ def test_group_is_shown_as_keeping_up_only_if_it_has_members_and_a_reachable_coo
     assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [
         "stale lag unknown ? ?",
         "live keeping up 4 1s",
-        "dead no consumers 4 1s",
+        "dead no members 4 1s",
     ]
     assert (
-        lines(group_panel(facts(small(), groups=groups), 70, 2))[1]
-        == "and 2 more: 1 keeping up 1 no consumers"
+        lines(group_panel(facts(small(), groups=groups), 70, 2))[1] == "and 2 more: 1 keeping up 1 no members"
     )
 
 
@@ -577,7 +576,7 @@ def test_overview_events_keep_their_order_when_the_clock_is_set_back() -> None:
 def test_group_panel_says_no_members_if_the_only_group_is_empty_and_has_no_lag() -> None:
     idle = detail("idle", part(0, 5, 5, member=None), members=())
     groups = view(listed("idle", "Empty"), details={"idle": idle})
-    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["idle no consumers 0 0s"]
+    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["idle no members 0 0s"]
 
 
 def test_health_panel_names_an_offline_topic_whose_name_is_too_long_for_the_line() -> None:
