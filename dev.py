@@ -371,7 +371,7 @@ def command_demo(arguments: list[str]) -> None:
 
 
 def command_man(arguments: list[str]) -> None:
-    """Regenerate docs/ktui.1 and docs/permissions.md"""
+    """Regenerate the man page and the generated reference pages"""
     exec_module("tools.manual", *arguments)
 
 

@@ -12,7 +12,7 @@ from ktui.tui.actions import paths
 from ktui.tui.profiles import config, problem_table, profile, secret_sources
 
 ROOT: Final = Path(__file__).resolve().parents[1]
-REFERENCE: Final = ROOT / "docs/configuration.md"
+REFERENCE: Final = ROOT / "docs/reference/configuration.md"
 EXAMPLES: Final = [
     pytest.param(example, id=f"{page.stem}-{number}")
     for page in sorted((ROOT / "docs").rglob("*.md"))

@@ -37,8 +37,8 @@ FILES: Final = {
         ("client.pem", "client.crt", "client.key", "service.cert", "service.key"),
         STORES.parent / "client.pem",
     ),
-    **dict.fromkeys(("truststore.jks", "client.truststore.jks"), STORES / "trust.jks"),
-    **dict.fromkeys(("keystore.p12", "client.keystore.p12", "user.p12"), STORES / "rsa.p12"),
+    "truststore.jks": STORES / "trust.jks",
+    **dict.fromkeys(("keystore.p12", "user.p12"), STORES / "rsa.p12"),
     "keystore.jks": STORES / "ec.jks",
 }
 """A real file for each file name in the pages."""
@@ -53,9 +53,6 @@ PROPERTIES: Final = {
         "SASL_SSL OAUTHBEARER idp.example.com ktui secret kafka",
         "SASL_SSL GSSAPI kafka",
         "SASL_SSL GSSAPI kafka /etc/ops.keytab ops@EXAMPLE.COM",
-    ],
-    "zookeeper": ["ZooKeeper with TLS, digest and SASL"],
-    "compatible-servers": [
         # Amazon MSK
         "SASL_SSL OAUTHBEARER IAM",
         "SASL_SSL SCRAM-SHA-512 ops secret",
@@ -65,7 +62,6 @@ PROPERTIES: Final = {
         "logicalCluster=lkc-abc123 identityPoolId=pool-abcd",
         # Aiven
         "SSL ca key",
-        "SSL ca key",
         "SASL_SSL ca SCRAM-SHA-256 avnadmin secret",
         # Redpanda
         "SASL_SSL SCRAM-SHA-256 ops secret",
@@ -74,20 +70,24 @@ PROPERTIES: Final = {
         "Endpoint=sb://my-namespace.servicebus.windows.net/;SharedAccessKeyName=ktui;SharedAccessKey=KEY=",
         "SASL_SSL OAUTHBEARER login.microsoftonline.com CLIENT_ID CLIENT_SECRET "
         "https://my-namespace.servicebus.windows.net/.default",
+        # Strimzi
+        "SSL ca key",
+        "SASL_SSL ca SCRAM-SHA-512 my-user secret",
     ],
-    "kubernetes": ["SSL ca key", "SASL_SSL ca SCRAM-SHA-512 my-user secret"],
+    "zookeeper": ["ZooKeeper with TLS, digest and SASL"],
 }
 """The meaning of each properties block, in page order."""
 PROFILES: Final = {
-    "connect": ["b1:9093 SSL"],
-    "tunnels": ["localhost:19093 PLAINTEXT"],
-    "compatible-servers": [
+    "connect": [
+        "b1:9093 SSL",
+        "localhost:19093 PLAINTEXT",
+        "localhost:9092 PLAINTEXT",
+        "localhost:19090 SSL",
+    ],
+    "authentication": [
         "boot-abc123.c1.kafka-serverless.eu-west-1.amazonaws.com:9098 SSL",
         "pkc-abc12.eu-west-1.aws.confluent.cloud:9092 SASL_SSL PLAIN API_KEY from-environment",
-        "redpanda-0:9092 PLAINTEXT",
     ],
-    "docker": ["localhost:9092 PLAINTEXT"],
-    "kubernetes": ["localhost:19090 SSL"],
 }
 """The first address that each profile would connect to, and its security settings."""
 
@@ -176,7 +176,7 @@ def test_ktui_commands_in_the_connection_docs_have_valid_options(page: str) -> N
 
 def test_aws_region_is_derived_from_each_documented_msk_host_name(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("AWS_REGION", "elsewhere")
-    hosts = re.findall(r"[\w.-]+\.amazonaws\.com", PAGES["compatible-servers"])
+    hosts = re.findall(r"[\w.-]+\.amazonaws\.com", PAGES["authentication"])
     assert set(map(aws_region, hosts)) == {"eu-west-1"}
 
 
@@ -187,4 +187,4 @@ def test_connection_docs_contain_only_code_block_languages_that_tests_cover() ->
         for page, text in PAGES.items()
         for name in re.findall(r"^```(.*)", text, re.MULTILINE)[::2]
     ]
-    assert [fence for fence in fences if fence[1] not in ("properties", "toml")] == [("docker", "yaml")]
+    assert [fence for fence in fences if fence[1] not in ("properties", "toml")] == [("connect", "yaml")]

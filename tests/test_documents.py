@@ -6,6 +6,7 @@ import ast
 import doctest
 import importlib
 import re
+import tomllib
 from functools import cache
 from pathlib import Path
 from typing import Final
@@ -13,7 +14,11 @@ from typing import Final
 import click
 import pytest
 
+from ktui.adapters.alerts.causes import PENDING_PERIODS_S
+from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
 from ktui.tui.actions.commands import COMMANDS
+from ktui.tui.cells.lag_cells import NO_MEMBERS, STATUS_WORDS
 from ktui.tui.cli.root import command_line
 from ktui.tui.views.brokers import rows as broker_rows
 from ktui.tui.views.partitions import rows as partition_rows
@@ -22,8 +27,27 @@ from tools import manual
 
 ROOT: Final = Path(__file__).resolve().parents[1]
 DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])
-TASKS: Final = sorted((ROOT / "docs/guide").glob("*.md"))
-SYMPTOMS: Final = ROOT / "docs/symptoms.md"
+GUIDES: Final = sorted((ROOT / "docs/guide").glob("*.md"))
+REFERENCE: Final = ROOT / "docs/reference"
+WORD_BUDGETS: Final = {
+    "authentication": 700,
+    "connect": 750,
+    "connect-schemas-acls": 500,
+    "console": 1_750,
+    "groups": 750,
+    "install": 550,
+    "maintenance": 1_250,
+    "monitoring": 700,
+    "outages": 950,
+    "records": 950,
+    "recovery": 550,
+    "safeguards": 450,
+    "topics": 900,
+    "tour": 400,
+    "zookeeper": 350,
+}
+"""The most words of prose that each guide may have. To stay within a budget, move a case to the reference."""
+RELEASED: Final = tomllib.loads((ROOT / "tests/released/documented_names.toml").read_text())
 CODE: Final = sorted(
     path for directory in ("adapters", "tui", "widgets") for path in (ROOT / directory).rglob("*.py")
 )
@@ -47,9 +71,8 @@ def is_in_a_string(text: str, sources: list[str]) -> bool:
     return any(text in string_constants(source) for source in likeliest)
 
 
-def test_every_message_quoted_in_the_troubleshooting_page_exists_in_the_code() -> None:
-    zookeeper = (ROOT / "docs/zookeeper.md").read_text().split("\n## Messages\n")[1]
-    text = (ROOT / "docs/troubleshooting.md").read_text() + zookeeper
+def test_every_message_quoted_in_the_page_of_errors_exists_in_the_code() -> None:
+    text = (REFERENCE / "errors.md").read_text()
     messages = re.findall(r"^- `([^`]+)`", text, re.MULTILINE)
     assert len(messages) > 40
     code = [path.read_text() for path in CODE]
@@ -82,7 +105,7 @@ def test_every_picture_is_shown_in_a_document() -> None:
 
 
 def test_the_page_about_the_main_screens_explains_every_column() -> None:
-    page = (ROOT / "docs/screens.md").read_text()
+    page = (ROOT / "docs/guide/console.md").read_text()
     tables = {
         "Brokers": broker_rows.columns(0, has_counters=True),
         "Topics": topic_rows.COLUMNS,
@@ -95,10 +118,19 @@ def test_the_page_about_the_main_screens_explains_every_column() -> None:
         assert titles - explained <= {"ID", "HOST", "RACK", "NAME", "TOPIC"}, screen
 
 
+def written_manual(without: str = "") -> str:
+    """Return the text of the manual, except the named page and the one that is generated from the help."""
+    pages = (
+        path for path in sorted((ROOT / "docs").rglob("*.md")) if path.name not in ("commands.md", without)
+    )
+    return "\n".join(path.read_text() for path in pages)
+
+
 def test_the_console_has_every_command_and_key_that_the_guide_names() -> None:
-    text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", SYMPTOMS, *TASKS))
-    words = set(re.findall(r"`:([a-z][a-z-]*)", text))
-    keys = set(re.findall(r"`([A-Za-z0-9])`", text))
+    text = written_manual()
+    words = set(re.findall(r"`:(?!orders)([a-z][a-z-]*)", text))  # `:orders` opens a topic.
+    guides = "\n".join(path.read_text() for path in GUIDES)
+    keys = set(re.findall(r"`([A-Za-z0-9])`", guides))
     assert words
     assert keys
     assert words - {word for command in COMMANDS for word in command.aliases} == set()
@@ -106,8 +138,9 @@ def test_the_console_has_every_command_and_key_that_the_guide_names() -> None:
 
 
 def test_the_cli_has_every_command_and_option_that_the_guide_shows() -> None:
-    text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", SYMPTOMS, *TASKS))
-    lines = re.findall(r"(?:`|    |\$ |\| |do )ktui ([a-z][^`|#\n]*)", text)
+    text = written_manual(without="kafka-tools.md")  # `test_kafka_flags.py` parses its translated flags.
+    code = "\n".join(re.findall(r"^ {4}.*|`[^`\n]+`", text, re.MULTILINE))
+    lines = re.findall(r"(?:`|    |\$ |\| |do )ktui (?!cannot )([a-z][^`|#\n]*)", code)
     assert len(lines) > 50
     assert [line for line in lines if not is_a_command(line.split())] == []
 
@@ -143,15 +176,91 @@ def test_the_examples_in_docstrings_run() -> None:
 
 
 def test_the_key_reference_lists_every_key_and_every_unbound_command() -> None:
-    quoted = re.findall(r"`([^`]+)`", (ROOT / "docs/keys.md").read_text().replace(r"\|", "|"))
+    quoted = re.findall(r"`([^`]+)`", (REFERENCE / "keys.md").read_text().replace(r"\|", "|"))
     documented = {word.replace("ctrl+", "^") for text in quoted for word in text.split()} | set("12345678")
     keys = {command.key_text for command in COMMANDS if command.keys}
     words = {f":{command.aliases[0]}" for command in COMMANDS if not command.keys and command.aliases}
     assert sorted((keys | words) - documented) == []
 
 
-def test_the_man_page_is_up_to_date() -> None:
-    assert manual.PAGE.read_text() == manual.page(), "python3 dev.py man writes it anew"
+def test_the_generated_pages_are_up_to_date() -> None:
+    outdated = [path.name for path, text in manual.generated().items() if path.read_text() != text]
+    assert outdated == [], "run python3 dev.py man"
+
+
+def prose_words(document: Path) -> int:
+    """Count a page's words, apart from its code blocks, link targets and table borders."""
+    text = re.sub(r"^```.*?^```|^ {4}[^\n]*|\]\([^)]*\)", "", document.read_text(), flags=re.M | re.S)
+    return sum(any(map(str.isalnum, word)) for word in text.split())
+
+
+@pytest.mark.parametrize("guide", GUIDES, ids=lambda path: path.stem)
+def test_guide_stays_within_its_word_budget(guide: Path) -> None:
+    assert prose_words(guide) <= WORD_BUDGETS[guide.stem]
+
+
+def test_every_page_that_the_code_names_exists() -> None:
+    named = {page for path in CODE for page in re.findall(r"\bdocs/[\w/-]+\.md", path.read_text())}
+    assert named
+    assert [page for page in sorted(named) if not (ROOT / page).exists()] == []
+
+
+def test_the_problem_reference_has_every_kind_with_its_pending_period() -> None:
+    table = (REFERENCE / "problems.md").read_text().split("\n## Problem kinds\n")[1].split("\n#")[0]
+    rows = re.findall(r"^\| `([a-z-]+)`[^|]*\|[^|]*\| (?:Note|(\d+) (s|min|h)) \|", table, re.MULTILINE)
+    seconds = {"s": 1, "min": 60, "h": 3_600}
+    documented = {kind: int(count) * seconds[unit] if unit else None for kind, count, unit in rows}
+    assert documented == {kind.value: PENDING_PERIODS_S.get(kind) for kind in ProblemKind}
+
+
+def test_the_reference_names_every_partitioner_that_ktui_can_report() -> None:
+    page = (REFERENCE / "records.md").read_text()
+    assert [name for name in PARTITIONERS if f"`{name}`" not in page] == []
+
+
+def test_the_console_guide_explains_every_group_state_and_none_differ_only_in_case() -> None:
+    section = (ROOT / "docs/guide/console.md").read_text().split("\n## Consumer groups ")[1]
+    states = (*STATUS_WORDS.values(), NO_MEMBERS)
+    assert [state for state in states if f"\n| `{state}` |" not in section] == []
+    assert len({state.lower() for state in states}) == len(states)
+
+
+def words_in(*pages: str) -> set[str]:
+    return {word for page in pages for word in re.findall(r"[\w-]+", (REFERENCE / page).read_text())}
+
+
+@pytest.mark.parametrize(
+    ("kind", "page"),
+    [
+        ("console_commands", "keys.md"),
+        ("bindable_commands", "keys.md"),
+        ("settings", "configuration.md"),
+        ("variables", "configuration.md"),
+        ("metrics", "metrics.md"),
+    ],
+)
+def test_the_reference_still_shows_the_released_names(kind: str, page: str) -> None:
+    assert sorted(set(RELEASED["names"][kind].split()) - words_in(page)) == []
+
+
+def test_the_reference_still_shows_the_released_fields_and_values() -> None:
+    shown = words_in(*(page.name for page in REFERENCE.iterdir()))
+    assert sorted(set(RELEASED["names"]["words"].split()) - shown) == []
+
+
+def test_the_reference_still_shows_the_released_commands_and_options() -> None:
+    page = (REFERENCE / "commands.md").read_text()
+    sections = dict(re.findall(r"^## (.*?)\n(.*?)(?=^## |\Z)", page, re.M | re.S))
+    missing = []
+    for path, names in RELEASED["commands"].items():
+        shown = set(re.findall(r"[\w-]+", sections["ktui"] + sections.get(path, "")))
+        for name in names.replace("CONNECTION", RELEASED["connection"]).split():
+            is_option = name.startswith("-")
+            if not (
+                name.partition("=")[0] in shown if is_option else name[0] == "#" or f"{path} {name}" in page
+            ):
+                missing.append(f"{path} {name}")
+    assert missing == []
 
 
 def test_containerfile_installs_locked_requirements_and_runs_as_an_unprivileged_user() -> None:

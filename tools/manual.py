@@ -1,10 +1,9 @@
-"""Write the manual page ``docs/ktui.1`` from the command line itself: ``python -m tools.manual``."""
+"""Write the man page ``docs/ktui.1`` and the generated reference pages: ``python -m tools.manual``."""
 
 from __future__ import annotations
 
 import re
-import textwrap
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -13,33 +12,29 @@ import click
 import ktui
 from ktui.tui.cli.examples import example_lines
 from ktui.tui.cli.help_pages import command_path
-from ktui.tui.cli.option_help import help_record
 from ktui.tui.cli.root import command_line
+from tools.command_tree import commands, help_paragraphs, option_texts, own_options
+from tools.commands_page import commands_markdown
+from tools.metrics_page import with_metrics
 from tools.permissions_page import permissions_markdown
 
 PAGE: Final = Path(__file__).resolve().parents[1] / "docs" / "ktui.1"
+REFERENCE: Final = PAGE.with_name("reference")
 CODES: Final = (
-    ("0", "Success. For status: the cluster is healthy."),
     (
-        "1",
-        "The cluster rejected the request. For status: partitions are offline or under min ISR, "
-        "there is no active controller, or a broker is missing. For broker safe-to-stop: the nodes "
-        "are not safe to stop.",
+        "0",
+        "The command succeeded and its result is complete, there was nothing to do, or the cluster is healthy.",
     ),
+    ("1", "The cluster is unhealthy or rejected the request, a resource does not exist, or a check failed."),
     (
         "2",
-        "Usage, configuration or connection error. For a connection error, the message shows which "
-        "address failed, at which step, and why.",
+        "There was a usage, configuration or connection error, the command timed out, or its result is incomplete.",
     ),
     (
         "3",
         "Blocked by a safeguard: read-only mode, a protected topic, the wrong cluster, or a missing confirmation.",
     ),
-    (
-        "4",
-        "The outcome is unknown. The change was sent, but the connection was lost and the result could "
-        "not be verified.",
-    ),
+    ("4", "The change was sent, but its outcome is unknown or it was only partly applied."),
     ("129, 130, 143", "Terminated by SIGHUP, SIGINT or SIGTERM."),
 )
 FILES: Final = (
@@ -58,22 +53,16 @@ def escaped(text: str) -> str:
 
 def paragraphs(text: str) -> Iterator[str]:
     """Format click help text, whose paragraphs are separated by blank lines."""
-    for part in textwrap.dedent(text).strip().replace("\b\n", "").split("\n\n"):
+    for paragraph in help_paragraphs(text):
         yield ".PP"
-        yield escaped(" ".join(part.split()))
+        yield escaped(paragraph)
 
 
-def options(context: click.Context, command: click.Command) -> Iterator[str]:
-    for parameter in command.get_params(context):
-        record = help_record(parameter, context)
-        if record is None:
-            continue
-        names, help_text = record
-        envvar = getattr(parameter, "envvar", None)
-        suffix = f" Environment: {envvar}." if envvar else ""
+def options(context: click.Context, parameters: Iterable[click.Parameter]) -> Iterator[str]:
+    for names, description in option_texts(context, parameters):
         yield ".TP"
         yield f".B {escaped(names)}"
-        yield escaped(" ".join(help_text.split()) + suffix)
+        yield escaped(description)
 
 
 def examples(context: click.Context) -> Iterator[str]:
@@ -84,41 +73,13 @@ def examples(context: click.Context) -> Iterator[str]:
     yield from (".fi", ".RE")
 
 
-def commands(context: click.Context, group: click.Group) -> Iterator[tuple[click.Context, click.Command]]:
-    """Yield all runnable commands, depth first."""
-    for name in group.list_commands(context):
-        command = group.get_command(context, name)
-        assert command is not None
-        if command.hidden:
-            continue
-        inner = click.Context(command, info_name=name, parent=context)
-        if isinstance(command, click.Group):
-            if command.invoke_without_command:
-                yield inner, command
-            yield from commands(inner, command)
-        else:
-            yield inner, command
-
-
-def shared(context: click.Context, root: click.Command) -> frozenset[tuple[str | None, str | None]]:
-    """Return the options that are documented once, because they mean the same in every command."""
-    return frozenset(map(name_and_help, root.get_params(context)))
-
-
-def name_and_help(parameter: click.Parameter) -> tuple[str | None, str | None]:
-    return parameter.name, getattr(parameter, "help", None)
-
-
-def section(
-    context: click.Context, command: click.Command, common: frozenset[tuple[str | None, str | None]]
-) -> list[str]:
+def section(context: click.Context, command: click.Command) -> list[str]:
     """Return a command's usage, help, own options and examples."""
     usage = " ".join(command.collect_usage_pieces(context))
-    own = [p for p in command.params if isinstance(p, click.Option) and name_and_help(p) not in common]
     return [
         f".SS {escaped(context.command_path)} {escaped(usage)}",
         *paragraphs(command.help or ""),
-        *options(context, click.Command(command.name, params=[*own], add_help_option=False)),
+        *options(context, own_options(context)),
         *(".PP", "Examples:", *examples(context)),
     ]
 
@@ -143,12 +104,11 @@ def page() -> str:
         ".SH OPTIONS",
         ".PP",
         "Connection options can appear before or after the command name.",
-        *options(context, root),
+        *options(context, root.get_params(context)),
         ".SH COMMANDS",
     ]
-    common = shared(context, root)
     for inner, command in commands(context, root):
-        lines += section(inner, command, common)
+        lines += section(inner, command)
     lines += [
         ".SH EXAMPLES",
         *examples(context),
@@ -162,15 +122,22 @@ def page() -> str:
     lines += [
         ".SH SEE ALSO",
         ".PP",
-        escaped(
-            "The docs/ directory of the source distribution contains the user guide, benchmarks and "
-            "troubleshooting help."
-        ),
+        escaped("The docs/ directory of the source distribution contains the guides and the reference."),
     ]
     return "\n".join(line for line in lines if line) + "\n"
 
 
+def generated() -> dict[Path, str]:
+    """Return the text that each generated page should have."""
+    metrics = REFERENCE / "metrics.md"
+    return {
+        PAGE: page(),
+        REFERENCE / "commands.md": commands_markdown(),
+        REFERENCE / "permissions.md": permissions_markdown(),
+        metrics: with_metrics(metrics.read_text()),
+    }
+
+
 if __name__ == "__main__":
-    PAGE.parent.mkdir(exist_ok=True)
-    PAGE.write_text(page())
-    PAGE.with_name("permissions.md").write_text(permissions_markdown())
+    for path, text in generated().items():
+        path.write_text(text)

@@ -1,4 +1,4 @@
-"""Generates `docs/permissions.md` from the registry of permissions."""
+"""Generates `docs/reference/permissions.md` from the registry of permissions."""
 
 from __future__ import annotations
 
@@ -36,7 +36,8 @@ def _markdown_lines() -> Iterator[str]:
     yield "The ACLs below let a principal monitor the whole cluster, but not read records or make changes."
     yield ""
     yield "With `allow.everyone.if.no.acl.found=true`, resources without ACLs are already open to the principal."
-    yield "Run these commands only when you [close such a cluster](guide/access.md#close-an-open-cluster)."
+    yield "Run these commands only when you"
+    yield "[close such a cluster](../guide/connect-schemas-acls.md#close-an-open-cluster)."
     yield ""
     resources = (
         (ResourceKind.TOPIC, "--topic '*'"),

@@ -1,4 +1,4 @@
-"""The backup file: a header, the records and a trailer, as JSON Lines in gzip. See docs/guide/back-up-a-topic.md.
+"""The backup file: a header, the records and a trailer, as JSON Lines in gzip. See docs/reference/files.md.
 
 The field names are stored, and every released format must stay readable. Readers ignore unknown fields, so a field
 with a default can be added to a format. A change that an older reader must not ignore needs a new version.

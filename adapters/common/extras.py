@@ -5,6 +5,4 @@ from __future__ import annotations
 
 def requires_extra(extra: str) -> str:
     """Return the end of a sentence whose subject needs this extra."""
-    return (
-        f"requires the {extra} extra. Reinstall ktui from its clone with '.[{extra}]' (see docs/install.md)"
-    )
+    return f"requires the {extra} extra. Reinstall ktui from its clone with '.[{extra}]' (see docs/guide/install.md)"

@@ -1,6 +1,6 @@
 """Compares a JSON value with a filter's literal, which is interpreted by the type of that value.
 
-The rules are the table in `docs/guide/find-a-record.md`.
+The rules are the table in `docs/reference/records.md`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The broker settings in the Docker page start a real broker that ktui finds healthy. No container is involved."""
+"""The manual's settings for Docker start a real broker that ktui finds healthy. No container is involved."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
 
 
 def test_documented_docker_compose_file_configures_a_reachable_broker(tmp_path: Path) -> None:
-    (compose,) = blocks("docker", "yaml")
+    (compose,) = blocks("connect", "yaml")
     ports = dict(zip(("9092", "19092", "9093"), claim_ports(tmp_path, 3), strict=True))
     local = re.sub(r"(//|@)\w*:(\d+)", lambda found: f"{found[1]}{HOST}:{ports[found[2]]}", compose)
     properties = {

@@ -505,9 +505,9 @@ def test_doctor_lists_each_missing_permission_with_the_features_that_require_it(
 
 
 def test_acls_from_the_manual_are_sufficient_for_the_status_command(guest: Guest) -> None:
-    """The test runs the commands in docs/permissions.md for the guest principal."""
+    """The test runs the commands in docs/reference/permissions.md for the guest principal."""
     guest.permissions.set(())
-    manual = (Path(__file__).parents[2] / "docs" / "permissions.md").read_text()
+    manual = (Path(__file__).parents[2] / "docs/reference/permissions.md").read_text()
     for line in manual.splitlines():
         if line.startswith("    ktui acl create"):
             command = line.replace(" -b broker1:9092", "")

@@ -62,7 +62,7 @@ def run(real: Real, loop: str, nodes: Sequence[int]) -> subprocess.CompletedProc
 
 
 def test_rolling_restart_script_from_the_manual_causes_no_rejected_writes(five: Real, report: Report) -> None:
-    (loop,) = LOOP.findall((ROOT / "docs/guide/restart-brokers.md").read_text())
+    (loop,) = LOOP.findall((ROOT / "docs/guide/maintenance.md").read_text())
     in_a_ring = [[(index + step) % 5 + 1 for step in range(3)] for index in range(PARTITIONS)]
     five.client.create("orders", assignment=in_a_ring, settings={"min.insync.replicas": "2"})
     five.client.create("alone", assignment=[[2]])

@@ -1,4 +1,4 @@
-"""Alerts reach a pager through a real Alertmanager that has the route of docs/watch.md."""
+"""Alerts reach a pager through a real Alertmanager that has the route of docs/guide/monitoring.md."""
 
 from __future__ import annotations
 
@@ -30,7 +30,9 @@ def _without_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def documented_config(pager: Webhook) -> str:
-    found = re.search(r"^ +route:\n(?: +.+\n)+", (ROOT / "docs" / "watch.md").read_text(), re.MULTILINE)
+    found = re.search(
+        r"^ +route:\n(?: +.+\n)+", (ROOT / "docs/guide/monitoring.md").read_text(), re.MULTILINE
+    )
     assert found is not None
     return textwrap.dedent(found[0]).replace("127.0.0.1:8080", pager.place)
 

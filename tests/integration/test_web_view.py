@@ -36,7 +36,7 @@ IS_DRAWN = "document.body?.classList.contains('-first-byte') && !window.isOld"
 def nginx(directory, port, upstream):
     """Run the manual's example, changing only its addresses and its directory."""
     program = shutil.which("nginx", path=f"{os.environ['PATH']}:/usr/sbin") or pytest.skip("needs nginx")
-    server = re.search(r"```nginx\n(.*?)```", (ROOT / "docs/guide/share.md").read_text(), re.DOTALL)[1]
+    server = re.search(r"```nginx\n(.*?)```", (ROOT / "docs/guide/monitoring.md").read_text(), re.DOTALL)[1]
     for old, new in (
         (" 443", f" 127.0.0.1:{port}"),
         ("/etc/nginx", str(directory)),
@@ -46,7 +46,7 @@ def nginx(directory, port, upstream):
     for name in "tools.crt", "tools.key":
         shutil.copy(ROOT / "tests/support/certificates/server.pem", directory / name)
     (directory / "ktui.htpasswd").write_text("ann:{PLAIN}sesame\n")
-    header = re.search(r"printf '(.*?)\\n'", (ROOT / "docs/guide/share.md").read_text())[1]
+    header = re.search(r"printf '(.*?)\\n'", (ROOT / "docs/guide/monitoring.md").read_text())[1]
     (directory / "ktui-token.conf").write_text(header % TOKEN)
     paths = "".join(
         f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")

@@ -6,11 +6,9 @@ import re
 from pathlib import Path
 from typing import Final
 
-DOCS: Final = Path(__file__).parents[2] / "docs"
-GENERAL: Final = ("connect", "authentication", "tunnels", "zookeeper", "compatible-servers")
-PLATFORMS: Final = sorted((DOCS / "connect").glob("*.md"))
+GUIDES: Final = Path(__file__).parents[2] / "docs" / "guide"
 PAGES: Final = {
-    page.stem: page.read_text() for page in (*(DOCS / f"{name}.md" for name in GENERAL), *PLATFORMS)
+    name: (GUIDES / f"{name}.md").read_text() for name in ("connect", "authentication", "zookeeper")
 }
 
 

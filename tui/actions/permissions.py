@@ -1,6 +1,6 @@
 """The permissions that each screen and command requires, and what is shown without them.
 
-The help screen and `docs/permissions.md` are generated from this registry. Run `python3 dev.py man` to update
+The help screen and `docs/reference/permissions.md` are generated from this registry. Run `python3 dev.py man` to update
 the page.
 """
 

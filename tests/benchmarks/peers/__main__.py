@@ -24,8 +24,8 @@ from tests.benchmarks.peers.table import headlines, lines, published, with_figur
 from tests.benchmarks.peers.tools import KTUI, PEERS_DIR, Tool, find_tools, kaskade
 from tests.support.programs.terminal import ROOT
 
-PAGE: Final = ROOT / "docs" / "benchmarks.md"
-FIGURES: Final = ROOT / "docs" / "benchmarks.json"
+PAGE: Final = ROOT / "docs" / "reference" / "benchmarks.md"
+FIGURES: Final = ROOT / "docs" / "reference" / "benchmarks.json"
 
 
 def main() -> None:

@@ -164,6 +164,6 @@ def test_manual_shows_the_stored_results() -> None:
 def test_readme_repeats_the_version_and_the_figures_of_the_manual() -> None:
     section = (ROOT / "README.md").read_text("utf-8").partition("## Performance")[2].partition("\n## ")[0]
     stored = json.loads(FIGURES.read_text("utf-8"))
-    rows = [stored["places"][name]["rows"] for name in ("200 topics, KRaft", "1,000,000 partitions")]
-    assert re.findall(r"([\d.]+)\ss\b", section) == [format_number(row["first_row"]["ktui"]) for row in rows]
+    first_row = stored["places"]["200 topics, KRaft"]["rows"]["first_row"]["ktui"]
+    assert re.findall(r"([\d.]+)\ss\b", section) == [format_number(first_row)]
     assert f"ktui {stored['tools']['ktui']}" in section

@@ -29,7 +29,7 @@ NEEDED = re.compile(r'needs[ =]+f?"?((?:\w+) on (?:Cluster|topic|group|the topic
 
 def test_permissions_page_matches_the_permission_registry() -> None:
     """`python3 dev.py man` regenerates the page."""
-    assert (ROOT / "docs" / "permissions.md").read_text() == permissions_markdown()
+    assert (ROOT / "docs/reference/permissions.md").read_text() == permissions_markdown()
 
 
 def test_every_screen_has_documented_permissions() -> None:

@@ -109,7 +109,7 @@ def test_typo_suggestions_never_include_an_option_that_bypasses_a_safety_guard(p
 
 
 def test_kafka_flag_examples_in_the_manual_parse() -> None:
-    page = Path(__file__).parents[3] / "docs" / "kafka-tools.md"
+    page = Path(__file__).parents[3] / "docs/reference/kafka-tools.md"
     examples = re.findall(r"^    ktui (.*)", page.read_text(), re.MULTILINE)
     assert examples
     for example in examples:
