@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from datetime import tzinfo
 from textwrap import shorten
-from typing import TYPE_CHECKING, Any, ClassVar, Final
+from typing import Any, ClassVar, Final
 
 from textual import events, on
 from textual.app import ComposeResult, SystemCommand
@@ -55,6 +55,7 @@ from ktui.tui.text.header import header_segments
 from ktui.tui.themes.saved_theme import save_theme
 from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal, unexpected_errors
+from ktui.tui.tty.web_driver import AddressChanged
 from ktui.tui.views import keys
 from ktui.tui.views.messages import (
     Navigate,
@@ -80,9 +81,6 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import line
-
-if TYPE_CHECKING:
-    from ktui.tui.tty.web_driver import AddressChanged
 
 MIN_SIZE: Final = Size(*startup_preview.MIN_TERMINAL_SIZE)
 PRELOAD_DEADLINE_S: Final = 3.0
