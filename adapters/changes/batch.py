@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
 from ktui.adapters.changes.change import YES, Change, ChangeSubject, Confirmation, ConfirmKind
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.harms import found_harms, harm_confirmation
-from ktui.adapters.changes.operation import ReportProgress
+from ktui.adapters.changes.operation import Operation, ReportProgress
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.user_sources import planned_together
@@ -42,22 +42,26 @@ class ChangeBatch(Change):
     changes: tuple[Change, ...]
 
     @property
+    def _operation(self) -> Operation[Any]:
+        return operation_for(self.changes[0])
+
+    @property
     def subject(self) -> ChangeSubject:
         """Return the resources of all changes."""
-        subjects = [operation_for(change).batch_subject(change) for change in self.changes]
+        subjects = [*map(self._operation.batch_subject, self.changes)]
         return ChangeSubject(subjects[0].kind, tuple(subject.text for subject in subjects))
 
     @property
     def confirmation(self) -> Confirmation:
         """Return a phrase such as `delete 3 users` if any change requires a typed name, and otherwise `yes`."""
-        kinds = {operation_for(change).confirmation(change).kind for change in self.changes}
+        kinds = {self._operation.confirmation(change).kind for change in self.changes}
         if kinds <= {ConfirmKind.NONE, ConfirmKind.YES}:
             return YES
         return Confirmation.phrase(self._phrase)
 
     @property
     def _phrase(self) -> str:
-        verb = operation_for(self.changes[0]).name.partition("-")[0]
+        verb = self._operation.name.partition("-")[0]
         return f"{verb} {self.subject.text}"
 
     def check(self) -> None:
@@ -65,7 +69,7 @@ class ChangeBatch(Change):
         if len(self.changes) > MAX_BATCH_SIZE:
             raise ConfigError(f"Cannot change {self.subject.text} at once. Select at most {MAX_BATCH_SIZE}.")
         for change in self.changes:
-            operation_for(change).check(change)
+            self._operation.check(change)
 
     async def plan(self, executor: ChangeExecutor) -> BatchPlan:
         """Plan every change, skipping those that are already in effect.
@@ -147,7 +151,7 @@ def batch_or_single(changes: Sequence[Change]) -> Change:
 
 def _name(plan: ChangePlan) -> str:
     """Return the name under which a plan is listed in its batch."""
-    return operation_for(plan.change).batch_subject(plan.change).text
+    return plan.operation.batch_subject(plan.change).text
 
 
 def _plan_facts(plan: ChangePlan, *, with_undo: bool) -> Iterator[str]:

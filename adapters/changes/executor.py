@@ -10,9 +10,9 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import field, replace
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
-from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
+from ktui.adapters.changes.admin import AdminClient, ClusterInfo
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import evaluate_evidence, with_message
@@ -37,7 +37,13 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.late_harms import LateHarms
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.observer import OBSERVER
-from ktui.adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
+from ktui.adapters.changes.operation import (
+    ApplyContext,
+    ChangeFollower,
+    Operation,
+    PlanContext,
+    ReportProgress,
+)
 from ktui.adapters.changes.optional_reads import best_effort, optional_reads_timeout
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.permissions import missing_permissions
@@ -51,7 +57,7 @@ from ktui.adapters.changes.plan import (
 )
 from ktui.adapters.changes.preconditions import verify_all
 from ktui.adapters.changes.quota_wait import DEFAULT_LIMIT_S, QuotaWait
-from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.shell import (
     format_create_command,
     format_kafka_command,
@@ -137,24 +143,19 @@ class ChangeExecutor:
         paths: ChangePaths | None = None,
         patience: WaitPolicy | None = None,
         snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
-        on_done: Callable[[Change], None] = lambda change: None,
+        follower: ChangeFollower | None = None,
         verify_cluster: Callable[[], Awaitable[None]] | None = None,
-        around_send: Callable[
-            [ChangePlan], contextlib.AbstractAsyncContextManager[object]
-        ] = contextlib.nullcontext,
         can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None,
     ) -> None:
         """Create the executor.
 
         `principal` is the authenticated principal, for the audit log. `lock` is shared with the code that
-        unlocks it. `on_done` is called for each change that the cluster accepted. `verify_cluster` raises
-        `WrongClusterError` if one of the cluster's addresses leads to another cluster. `around_send` returns a
-        context manager that is active while a change that has passed the guards is sent. `can_read_zookeeper`
-        returns whether ZooKeeper is known to work.
+        unlocks it. `follower` is passed to the operations' hooks. `verify_cluster` raises `WrongClusterError` if one
+        of the cluster's addresses leads to another cluster. `can_read_zookeeper` returns whether ZooKeeper is known
+        to work.
         """
-        self._around_send = around_send
+        self._follower = follower
         self._verify_cluster = verify_cluster
-        self._on_done = on_done
         self.snapshot = snapshot
         self.admin = admin
         """The admin client, which callers may use for the reads they need to choose a change."""
@@ -170,10 +171,6 @@ class ChangeExecutor:
         self.is_interruptible = self.obeys_lock = True
         self._can_read_zookeeper = can_read_zookeeper
 
-    async def defaults(self) -> TopicDefaults:
-        """Read the brokers' defaults for new topics."""
-        return await self.admin.defaults()
-
     async def plan(self, change: Change) -> ChangePlan:
         """Build the plan for a change without applying it.
 
@@ -182,7 +179,7 @@ class ChangeExecutor:
         RequestError if the cluster would refuse the change.
         """
         with self._working():
-            plan = await self._plan(change)
+            plan = await self._plan(operation_for(change), change)
         if observer := OBSERVER.get():
             observer.planned(plan)
         return plan
@@ -198,9 +195,13 @@ class ChangeExecutor:
         return guard if self.obeys_lock else replace(guard, lock=WriteLock(is_locked=False))
 
     def _objections(
-        self, change: Change, cluster_id: str | None, impact: TopicImpact | None = None
+        self,
+        operation: Operation[Any],
+        change: Change,
+        cluster_id: str | None,
+        impact: TopicImpact | None = None,
     ) -> tuple[GuardRefusal, ...]:
-        return self._guard_for(cluster_id).refusals(_guarded_change(change, cluster_id, impact))
+        return self._guard_for(cluster_id).refusals(_guarded_change(operation, change, cluster_id, impact))
 
     @contextlib.contextmanager
     def _working(self) -> Iterator[None]:
@@ -208,28 +209,28 @@ class ChangeExecutor:
         with sending_as(Purpose.ESSENTIAL), naming_cluster(options_for_changes(self._target)):
             yield
 
-    async def _plan(self, change: Change) -> ChangePlan:
-        operation = operation_for(change)
+    async def _plan(self, operation: Operation[Any], change: Change) -> ChangePlan:
         operation.check(change)
         try:
-            identity = await self._verified_identity(change)
+            identity = await self._verified_identity(operation, change)
         except GuardError as refused:
             if not self.is_dry_run:
-                intent = self._unplanned_intent(change)
+                intent = self._unplanned_intent(operation, change)
                 await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
             raise
         context = self.plan_context(identity)
         if operation.overlaps_checks:
             draft, missing = await gather_pair(
-                self._draft_and_check_zookeeper(context, change), self._missing_permissions(change)
+                self._draft_and_check_zookeeper(operation, context, change),
+                self._missing_permissions(operation, change),
             )
         else:
-            draft = await self._draft_and_check_zookeeper(context, change)
-            missing = await self._missing_permissions(draft.change)
-        plan = self._complete_plan(draft, identity, missing)
+            draft = await self._draft_and_check_zookeeper(operation, context, change)
+            missing = await self._missing_permissions(operation, draft.change)
+        plan = self._complete_plan(operation, draft, identity, missing)
         if draft.receiver is None and self.snapshot().has_no_controller:
             plan = replace(plan, warnings=(_NO_CONTROLLER_WARNING, *plan.warnings))
-        reminder = self._last_attempt(plan.operation, plan.cluster_id, plan.subject).reminder()
+        reminder = self._last_attempt(plan.operation.name, plan.cluster_id, plan.subject).reminder()
         return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
 
     def plan_context(self, identity: ClusterInfo) -> PlanContext:
@@ -245,29 +246,31 @@ class ChangeExecutor:
             audit=self._audit,
         )
 
-    async def _draft_and_check_zookeeper(self, context: PlanContext, change: Change) -> PlanDraft:
-        will_write = operation_for(change).writes_to_zookeeper and not self.is_dry_run
+    async def _draft_and_check_zookeeper(
+        self, operation: Operation[Any], context: PlanContext, change: Change
+    ) -> PlanDraft:
+        will_write = operation.writes_to_zookeeper and not self.is_dry_run
         if not will_write or context.identity.mode is not Mode.ZOOKEEPER:
-            return await self._draft(context, change)
+            return await self._draft(operation, context, change)
         # Only the request's own guard refuses the change, and it repeats a check that has failed or is outdated.
         checking = best_effort(self.admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, check_outage_early))
-        draft, _ = await gather_pair(self._draft(context, change), checking)
+        draft, _ = await gather_pair(self._draft(operation, context, change), checking)
         return draft
 
-    async def _draft(self, context: PlanContext, change: Change) -> PlanDraft:
-        operation = operation_for(change)
+    async def _draft(self, operation: Operation[Any], context: PlanContext, change: Change) -> PlanDraft:
         try:
             with (
                 optional_reads_timeout(self._target.timeout_s),
                 shared_user_sources(context, operation.read_scope(change)),
             ):
                 draft = await operation.plan(context, change)
-                return await operation_for(draft.change).checked(context, draft)
+                return await operation.checked(context, draft)
         except AuthorizationError as error:
             raise _with_required_permissions(error, operation.documented_change(change)) from None
 
-    async def _missing_permissions(self, change: Change) -> tuple[GuardRefusal, ...]:
-        operation = operation_for(change)
+    async def _missing_permissions(
+        self, operation: Operation[Any], change: Change
+    ) -> tuple[GuardRefusal, ...]:
         needs = operation.required_permissions(change)
         with optional_reads_timeout(self._target.timeout_s):
             return await missing_permissions(self.admin, needs, operation.not_done_text(change))
@@ -278,41 +281,44 @@ class ChangeExecutor:
     async def refusals(self, change: Change) -> tuple[GuardRefusal, ...]:
         """Return the guard objections and missing permissions for a change that cannot be planned yet."""
         operation = operation_for(change)
-        identity = await self._verified_identity(change)
+        identity = await self._verified_identity(operation, change)
         change = await operation.resolve_scope(self.admin, change)
         missing = await missing_permissions(
             self.admin, operation.required_permissions(change), operation.not_done_text(change)
         )
-        return (*self._objections(change, identity.cluster_id), *missing)
+        return (*self._objections(operation, change, identity.cluster_id), *missing)
 
-    async def _verified_identity(self, change: Change) -> ClusterInfo:
+    async def _verified_identity(self, operation: Operation[Any], change: Change) -> ClusterInfo:
         """Read the cluster's identity. Raises `GuardError` if one of its addresses leads to another cluster."""
         try:
             if self._verify_cluster is None:
-                return await self._current_identity(change)
-            return (await gather_pair(self._verify_cluster(), self._current_identity(change)))[1]
+                return await self._current_identity(operation, change)
+            return (await gather_pair(self._verify_cluster(), self._current_identity(operation, change)))[1]
         except WrongClusterError as error:
-            raise wrong_cluster_refusal(error, operation_for(change).not_done_text(change)) from error
+            raise wrong_cluster_refusal(error, operation.not_done_text(change)) from error
 
-    async def _current_identity(self, change: Change) -> ClusterInfo:
+    async def _current_identity(self, operation: Operation[Any], change: Change) -> ClusterInfo:
         """Read the identity and look for stale brokers, so that the change is not planned or sent through one."""
-        if isinstance(self.admin, BrokerAdmin) and operation_for(change).plans_from_brokers:
+        if isinstance(self.admin, BrokerAdmin) and operation.plans_from_brokers:
             return await self.admin.client.avoiding_stale_brokers(self.admin.identity)
         return await self.admin.identity()
 
     def _complete_plan(
-        self, draft: PlanDraft, identity: ClusterInfo, missing: Sequence[GuardRefusal]
+        self,
+        operation: Operation[Any],
+        draft: PlanDraft,
+        identity: ClusterInfo,
+        missing: Sequence[GuardRefusal],
     ) -> ChangePlan:
         """Build the full plan from an operation's draft, adding the shell commands, confirmation and refusals."""
         change = draft.change
-        operation = operation_for(draft.change)
         kafka_args = operation.kafka_command_args(change)
-        objections = self._objections(change, identity.cluster_id, draft.impact)
+        objections = self._objections(operation, change, identity.cluster_id, draft.impact)
         guard = self._guard_for(identity.cluster_id)
         harms = found_harms(draft.harm_checks)
         return ChangePlan(
             change=change,
-            operation=operation.name,
+            operation=operation,
             subject=operation.subject(change),
             cluster_id=identity.cluster_id,
             mode=identity.mode,
@@ -322,9 +328,9 @@ class ChangeExecutor:
             impact=draft.impact,
             warnings=(*guard.near_misses(operation.topics(change)), *draft.warnings),
             undo=draft.undo,
-            command=self._command(change, harms),
+            command=self._command(operation, change, harms),
             kafka_command=format_kafka_command(kafka_args, self._target) if kafka_args else None,
-            confirmation=_required_confirmation(change, harms),
+            confirmation=_required_confirmation(operation, change, harms),
             refusals=(*objections, *guard.harm_refusals(harms), *missing, *draft.refusals),
             definitions=draft.definitions,
             disks=draft.disks,
@@ -336,14 +342,13 @@ class ChangeExecutor:
             changes_nothing=draft.changes_nothing or operation.changes_nothing(change),
         )
 
-    def _command(self, change: Change, harms: Sequence[Harm]) -> str:
+    def _command(self, operation: Operation[Any], change: Change, harms: Sequence[Harm]) -> str:
         """Return the `ktui` command that makes the change, and confirms its harms."""
-        operation = operation_for(change)
         commands = []
         for part in operation.split_into_commands(change):
             words = operation.command_args(part)
             if harms:
-                words = with_confirmation(words, _required_confirmation(part, harms).expected)
+                words = with_confirmation(words, _required_confirmation(operation, part, harms).expected)
             commands.append(format_ktui_command(words, self._target))
         return " && ".join(commands)
 
@@ -376,7 +381,12 @@ class ChangeExecutor:
         typed = without_absent_harms(typed, plan.confirmation)
         observer = OBSERVER.get()
         try:
-            outcome = await self._apply_tracked(plan, typed, report)
+            with (
+                self._working(),
+                _stating_outcome(plan),
+                self._tracked(plan, report or _ignore_progress) as stages,
+            ):
+                outcome = await self._apply(plan, typed, stages)
         except BaseException as error:
             if observer:
                 observer.finished(plan, error)
@@ -384,18 +394,6 @@ class ChangeExecutor:
         if observer:
             observer.finished(plan, outcome)
         return outcome
-
-    async def _apply_tracked(
-        self, plan: ChangePlan, typed: str | None, report: ReportProgress | None
-    ) -> ChangeOutcome:
-        try:
-            with self._working(), self._tracked(plan, report or _ignore_progress) as stages:
-                return await self._apply(plan, typed, stages)
-        except (GuardError, RequestError, UnknownOutcomeError, ConfigError):
-            raise
-        except AdapterError as error:
-            not_done = OPERATIONS_BY_NAME[plan.operation].not_done_text(plan.change)
-            raise (error if error.states_outcome else with_message(error, f"{not_done}: {error}")) from error
 
     async def revert(self, applied: ChangePlan, change: Change) -> ChangeOutcome:
         """Plan and apply the change that ends a temporary change. Raises the same errors as `plan` and `apply`.
@@ -414,7 +412,7 @@ class ChangeExecutor:
     @contextlib.contextmanager
     def _tracked(self, plan: ChangePlan, report: ReportProgress) -> Iterator[_StageTracker]:
         """List the change as running work during the block, and yield the receiver of its progress."""
-        operation = OPERATIONS_BY_NAME[plan.operation]
+        operation = plan.operation
         stages = _StageTracker(report)
         if not self.is_interruptible:
             yield stages
@@ -424,8 +422,8 @@ class ChangeExecutor:
             with self._working():  # The exit paths call this from other tasks.
                 return stages.interruption_message(plan)
 
-        title = f"{plan.operation.replace('-', ' ').capitalize()}: {plan.subject.text}"
-        last_attempt = self._last_attempt(plan.operation, plan.cluster_id, plan.subject)
+        title = f"{operation.name.replace('-', ' ').capitalize()}: {plan.subject.text}"
+        last_attempt = self._last_attempt(plan.operation.name, plan.cluster_id, plan.subject)
         with track(title, message, None if operation.has_journal else last_attempt) as stages.work:
             try:
                 yield stages
@@ -440,7 +438,7 @@ class ChangeExecutor:
         stages.update(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
         if plan.is_reviewed and not plan.refusals and plan.confirmation.rejection_reason(typed) is None:
             with optional_reads_timeout(self._target.timeout_s):
-                plan = await OPERATIONS_BY_NAME[plan.operation].refreshed(self.admin, plan)
+                plan = await plan.operation.refreshed(self.admin, plan)
         intent = self._planned_intent(plan)
         saved_to: tuple[Path, ...] = ()
         try:
@@ -457,7 +455,7 @@ class ChangeExecutor:
                 await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
             raise
         try:
-            async with self._around_send(plan):
+            async with self._while_sending(plan):
                 outcome, audit_note = await self._send_and_audit(plan, intent, stages)
         except UnknownOutcomeError:
             raise
@@ -468,10 +466,11 @@ class ChangeExecutor:
             if stages.stage is ChangeStage.CHECKING:
                 _delete_definitions(saved_to)
             raise
-        self._on_done(plan.change)
+        if self._follower is not None:
+            plan.operation.on_accepted(self._follower, plan.change)
         for deleted in plan.definitions if outcome.is_done else ():
             self._last_attempt(
-                plan.operation, plan.cluster_id, ChangeSubject.topics(deleted.name)
+                plan.operation.name, plan.cluster_id, ChangeSubject.topics(deleted.name)
             ).forget_subject()
         notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
         file = outcome.rollback_path
@@ -483,6 +482,11 @@ class ChangeExecutor:
             outcome, saved_to=saved_to, notes=notes, rollback_command=rollback, is_backed_up=is_backed_up
         )
 
+    def _while_sending(self, plan: ChangePlan) -> contextlib.AbstractAsyncContextManager[None]:
+        if self._follower is None:
+            return contextlib.nullcontext()
+        return plan.operation.while_sending(self._follower, plan, plan.change)
+
     async def _enforce_guards(self, plan: ChangePlan, typed: str | None) -> None:
         """Raise if a guard, a missing permission, the confirmation or the final recheck forbids the change.
 
@@ -490,7 +494,7 @@ class ChangeExecutor:
         """
         is_fresh = not plan.is_reviewed and time.monotonic() - plan.planned_at_s < _FRESH_PLAN_S
         rechecks_harms = bool(plan.harm_checks) and not is_fresh
-        if rechecks_harms or not OPERATIONS_BY_NAME[plan.operation].overlaps_checks:
+        if rechecks_harms or not plan.operation.overlaps_checks:
             await self._check_guards(plan, typed)
             # Measuring can take seconds, which would outdate the preconditions.
             measured = await self._measure_harms(plan.harm_checks) if rechecks_harms else ()
@@ -502,15 +506,15 @@ class ChangeExecutor:
             await recheck
 
     async def _check_guards(self, plan: ChangePlan, typed: str | None) -> None:
-        operation = OPERATIONS_BY_NAME[plan.operation]
-        identity = await self._verified_identity(plan.change)
-        objections = self._objections(plan.change, identity.cluster_id, plan.impact)
+        operation = plan.operation
+        identity = await self._verified_identity(operation, plan.change)
+        objections = self._objections(operation, plan.change, identity.cluster_id, plan.impact)
         planned = [refusal for refusal in plan.refusals if refusal.guard in _DECIDED_BY_PLAN]
         harmed = self._guard_for(identity.cluster_id).harm_refusals(plan.harms)
         for refusal in (*objections, *harmed, *planned):
             raise refusal.as_error()
         check_same_cluster(plan.cluster_id, identity.cluster_id)
-        confirmation = _required_confirmation(plan.change, plan.harms)
+        confirmation = _required_confirmation(operation, plan.change, plan.harms)
         check_confirmation(operation.subject(plan.change), operation.done, confirmation, typed)
 
     async def _measure_harms(self, checks: Iterable[HarmCheck]) -> Sequence[Harm]:
@@ -528,7 +532,7 @@ class ChangeExecutor:
             raise outdated_plan_error(f"a harm has appeared. {harm.message.rstrip('.')}")
 
     async def _recheck(self, plan: ChangePlan) -> None:
-        operation = OPERATIONS_BY_NAME[plan.operation]
+        operation = plan.operation
         try:
             with optional_reads_timeout(self._target.timeout_s):
                 await operation.recheck(self.admin, plan.change)
@@ -577,11 +581,11 @@ class ChangeExecutor:
 
         Returns the outcome, and a warning if the result could not be logged.
         """
-        operation = OPERATIONS_BY_NAME[plan.operation]
+        operation = plan.operation
         limit_s = self._target.timeout_s if self._target.is_timeout_typed else DEFAULT_LIMIT_S
         recheck = partial(self._recheck_topics, plan)
         quota = QuotaWait(limit_s, recheck, stages.update)
-        late = LateHarms(self._audit, intent, partial(_required_confirmation, plan.change))
+        late = LateHarms(self._audit, intent, partial(_required_confirmation, operation, plan.change))
         context = ApplyContext(
             self.admin, self._wait_policy, self._target.timeout_s, stages.update, quota, late, recheck
         )
@@ -617,9 +621,8 @@ class ChangeExecutor:
             audit_note = self._audit.write_result(late.intent, result, detail)
         return outcome, audit_note
 
-    def _unplanned_intent(self, change: Change) -> AuditIntent:
+    def _unplanned_intent(self, operation: Operation[Any], change: Change) -> AuditIntent:
         """Build the audit entry for a change that was refused before it could be planned."""
-        operation = operation_for(change)
         cluster_id = self.snapshot().cluster_id
         profile = self._audited_profile(cluster_id)
         return AuditIntent(
@@ -628,10 +631,10 @@ class ChangeExecutor:
 
     def _planned_intent(self, plan: ChangePlan) -> AuditIntent:
         """Build the audit entry for a plan."""
-        parameters = OPERATIONS_BY_NAME[plan.operation].parameters(plan, plan.change)
+        parameters = plan.operation.parameters(plan, plan.change)
         profile = self._audited_profile(plan.cluster_id)
         return AuditIntent(
-            plan.operation, plan.subject, parameters, plan.cluster_id, profile, self._principal
+            plan.operation.name, plan.subject, parameters, plan.cluster_id, profile, self._principal
         )
 
     def _audited_profile(self, cluster_id: str | None) -> str | None:
@@ -652,7 +655,7 @@ class _StageTracker:
         """Return what is known about the change if ktui is interrupted now."""
         if self._if_interrupted is not None and self.stage is not ChangeStage.CHECKING:
             return self._if_interrupted()
-        return OPERATIONS_BY_NAME[plan.operation].interruption_message(plan.change, self.stage)
+        return plan.operation.interruption_message(plan.change, self.stage)
 
     def update(self, progress: ChangeProgress) -> None:
         """Record the stage and forward the progress report."""
@@ -664,14 +667,26 @@ class _StageTracker:
         self._report(progress)
 
 
-def _required_confirmation(change: Change, harms: Sequence[Harm]) -> Confirmation:
-    operation = operation_for(change)
+@contextlib.contextmanager
+def _stating_outcome(plan: ChangePlan) -> Iterator[None]:
+    """Make each error of the block say that the change was not made, unless it states an outcome already."""
+    try:
+        yield
+    except (GuardError, RequestError, UnknownOutcomeError, ConfigError):
+        raise
+    except AdapterError as error:
+        not_done = plan.operation.not_done_text(plan.change)
+        raise (error if error.states_outcome else with_message(error, f"{not_done}: {error}")) from error
+
+
+def _required_confirmation(operation: Operation[Any], change: Change, harms: Sequence[Harm]) -> Confirmation:
     return harm_confirmation(operation.confirmation(change), operation.harm_name(change), harms)
 
 
-def _guarded_change(change: Change, cluster_id: str | None, impact: TopicImpact | None) -> GuardedChange:
+def _guarded_change(
+    operation: Operation[Any], change: Change, cluster_id: str | None, impact: TopicImpact | None
+) -> GuardedChange:
     """Collect the facts about a change that the guards check."""
-    operation = operation_for(change)
     return GuardedChange(
         operation.subject(change),
         operation.done,

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import field, replace
 from pathlib import Path
-from typing import ClassVar, Final, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, ClassVar, Final, Generic, Protocol, TypeVar, cast
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo
 from ktui.adapters.changes.audit import AuditLog
@@ -41,9 +42,12 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.state_directory import (
     default_state_directory,
 )
-from ktui.adapters.parsing.fields import AnyField, Values
+from ktui.adapters.parsing.fields import AnyField, Field, Values
 from ktui.adapters.polling.scope import CHANGE, LIVE, Scope
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.changes.log_level_timers import LogLevelTimers
 
 SERVER_TIMEOUT_FRACTION: Final = 0.6
 """The fraction of a request's timeout that the server may use, so that its response arrives before the client
@@ -149,6 +153,20 @@ def _has_timed_out(response: object) -> bool:
     return any(isinstance(part, ChangeResult) and part.code == ErrorCode.REQUEST_TIMED_OUT for part in parts)
 
 
+class ChangeFollower(Protocol):
+    """What ktui keeps about a connected cluster, and polling would not update after a change."""
+
+    @property
+    def log_level_timers(self) -> LogLevelTimers:
+        """Return the timers that restore temporary log levels."""
+
+    def on_configs_changed(self, *, affects_all_topics: bool) -> None:
+        """Read the topic configs that are not polled."""
+
+    def on_broker_unregistered(self, broker: int) -> None:
+        """Stop reporting the broker as missing."""
+
+
 class Operation(ABC, Generic[C]):
     """The base class for planning and applying one kind of change.
 
@@ -169,6 +187,10 @@ class Operation(ABC, Generic[C]):
     """Whether the operation is refused for Kafka's internal topics."""
     fields: ClassVar[tuple[AnyField, ...]] = ()
     """The input fields, from which command options, forms and validation are generated."""
+    advised_fields: ClassVar[tuple[Field, ...]] = ()
+    """The fields whose options the plan's advice names. The console shows their labels instead."""
+    advice_after_wait: ClassVar[str] = ""
+    """The next step after a change for which the console waited until a group's members had stopped."""
     intro: ClassVar[str] = ""
     """The introductory text of the form."""
     action: ClassVar[str] = ""
@@ -366,6 +388,16 @@ class Operation(ABC, Generic[C]):
         """Return a phrase such as `orders was not deleted`, without a period."""
         subject = self.subject(change)
         return f"{subject.text} {'were' if len(subject.names) > 1 else 'was'} not {self.done}"
+
+    def while_sending(
+        self, follower: ChangeFollower, plan: ChangePlan, change: C
+    ) -> AbstractAsyncContextManager[None]:
+        """Return a context manager that is active while a change that has passed the guards is sent."""
+        return nullcontext()
+
+    def on_accepted(self, follower: ChangeFollower, change: C) -> None:
+        """Update what polling would not, once the cluster has accepted the change."""
+        del follower, change
 
     @abstractmethod
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import field
 from enum import StrEnum
 from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
 from ktui.adapters.changes.guard import GuardRefusal
@@ -17,6 +18,9 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Concentration
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.changes.operation import Operation
 
 
 @frozen
@@ -50,7 +54,7 @@ class PlanDraft:
     """An operation's part of a plan, before the executor adds the results of the guards."""
 
     change: Change
-    """The change as it will be sent, made as specific as possible (for example, with a topic ID)."""
+    """The change as it will be sent. It has the requested type, but may be more specific, as with a topic ID."""
     request: str
     """A description of the request that will be sent."""
     undo: str
@@ -82,8 +86,7 @@ class ChangePlan:
     """A change that is ready for the user to review and for `ChangeExecutor` to apply. Nothing has been sent yet."""
 
     change: Change
-    operation: str
-    """The operation's name in the registry."""
+    operation: Operation[Any]
     subject: ChangeSubject
     cluster_id: str | None
     mode: Mode

@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from contextlib import AbstractAsyncContextManager, nullcontext, suppress
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Final, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Generic, TypeVar, cast
 
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.blocking.policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
-from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import ClusterSource
 from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
@@ -31,13 +30,8 @@ from ktui.adapters.polling.scope import LIVE, Scope
 from ktui.adapters.tunnels import login_gate
 
 if TYPE_CHECKING:
-    from ktui.adapters.changes.change import Change
     from ktui.adapters.changes.executor import ChangeExecutor
     from ktui.adapters.changes.log_level_timers import LogLevelTimers
-    from ktui.adapters.changes.operations.alter_config import AlterConfig
-    from ktui.adapters.changes.operations.set_log_level import SetLogLevel
-    from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
-    from ktui.adapters.changes.plan import ChangePlan
     from ktui.adapters.connectors.model import Connector
     from ktui.adapters.connectors.poller import ConnectorPollerGroup
     from ktui.adapters.connectors.state_times import InstanceId
@@ -52,12 +46,10 @@ if TYPE_CHECKING:
 else:  # defaults of type variables need Python 3.13
     Maker = TypeVar("Maker")
 
-_CONFIG_OPERATIONS: Final = ("create-topic", "restore-topic", "alter-config", "alter-configs")
-
 
 @dataclass
 class LiveCluster(Generic[Maker]):
-    """The connections and metadata sources of one cluster, and the publisher (`publisher`) of its state.
+    """The connections and metadata sources of one cluster, and the publisher of its state.
 
     Use it from one event loop only.
     """
@@ -107,9 +99,8 @@ class LiveCluster(Generic[Maker]):
             principal=self.pool.security.principal,
             lock=self.lock,
             snapshot=self.publisher.snapshot,
-            on_done=self._on_change_applied,
+            follower=self,
             verify_cluster=self._verify_addresses,
-            around_send=self._track_change,
             can_read_zookeeper=self._can_read_zookeeper,
         )
 
@@ -124,12 +115,6 @@ class LiveCluster(Generic[Maker]):
 
         return LogLevelTimers(self.operator)
 
-    def _track_change(self, plan: ChangePlan) -> AbstractAsyncContextManager[None]:
-        """Return the context in which a change is sent. For a log level, it starts or stops the logger's timer."""
-        if plan.operation == "set-log-level":  # By name, so that other changes need not import it.
-            return self.log_level_timers.tracking(plan, cast("SetLogLevel", plan.change))
-        return nullcontext()
-
     async def _verify_addresses(self) -> None:
         """Raise WrongClusterError if any address leads to another cluster, where a change could be partly planned or
         applied.
@@ -139,19 +124,14 @@ class LiveCluster(Generic[Maker]):
         for mismatch in self.pool.mismatches(self.poll.state.up).values():
             raise mismatch
 
-    def _on_change_applied(self, change: Change) -> None:
-        """Update what polling would not: an unregistered broker, and the configs that a console does not poll."""
-        from ktui.adapters.changes.registry import operation_for
+    def on_configs_changed(self, *, affects_all_topics: bool) -> None:
+        """Read the topic configs that a console does not poll."""
+        if self.poll.config_source is not None:
+            self.poll.config_source.after_change(affects_all_topics=affects_all_topics)
 
-        name = operation_for(change).name
-        if name in _CONFIG_OPERATIONS and self.poll.config_source is not None:
-            is_default = (
-                name == "alter-config" and cast("AlterConfig", change).owner.kind is ConfigResourceType.BROKER
-            )
-            self.poll.config_source.after_change(affects_all_topics=is_default)
-        elif name == "unregister-broker":
-            broker = cast("UnregisterBroker", change).broker
-            self.publisher.run_with_reducer(partial(self.publisher.reducer.forget_broker, broker))
+    def on_broker_unregistered(self, broker: int) -> None:
+        """Stop reporting the broker as missing. Brokers before Kafka 4.0 do not report the registrations."""
+        self.publisher.run_with_reducer(partial(self.publisher.reducer.forget_broker, broker))
 
     async def read_configs(self) -> str | None:
         """Read the topic configs again at the user's request, and return a message that says what happens."""

@@ -87,22 +87,18 @@ def current_report() -> ChangeReport:
 
 def _effect(plan: ChangePlan, state: str) -> str:
     """Return the outcome's state, or "unknown" if a change that is done may have had no effect."""
-    from ktui.adapters.changes.registry import operation_for
 
-    return (
-        "unknown" if state == "done" and operation_for(plan.change).may_change_nothing(plan.change) else state
-    )
+    return "unknown" if state == "done" and plan.operation.may_change_nothing(plan.change) else state
 
 
 def _plan_document(plan: ChangePlan) -> dict[str, object]:
     from ktui.adapters.changes.harms import harm_documents
-    from ktui.adapters.changes.registry import operation_for
 
     return {
-        "operation": plan.operation,
+        "operation": plan.operation.name,
         "subject": {"kind": plan.subject.kind.value, "names": plan.subject.names},
         "cluster_id": plan.cluster_id,
-        "parameters": dict(operation_for(plan.change).parameters(plan, plan.change)),
+        "parameters": dict(plan.operation.parameters(plan, plan.change)),
         "has_effect": not plan.changes_nothing,
         "facts": plan.facts,
         "warnings": (*plan.profile_notices, *plan.warnings),

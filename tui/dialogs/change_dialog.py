@@ -13,7 +13,6 @@ from textual.message import Message
 
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind
 from ktui.adapters.changes.dry_run import validate_if_possible
-from ktui.adapters.changes.groups.reset_change import ResetOffsets
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
 from ktui.adapters.changes.registry import operation_for
@@ -55,7 +54,6 @@ RETRY_INTERVAL_S: Final = 2.0
 _WAITING: Final = line(
     TextRun("Keep this dialog open. The plan appears once the group is empty.", Tone.ACCENT)
 )
-_RESTART_HINT: Final = (line("You can restart the group's members now."),)
 
 
 class ChangeDialog(ConfirmName):
@@ -172,7 +170,7 @@ class ChangeDialog(ConfirmName):
 
     async def _validate(self, cluster: LiveCluster, plan: ChangePlan) -> None:
         """Spare the user from confirming what Kafka rejects, unless that spends the quota that the change needs."""
-        if not plan.refusals and not operation_for(plan.change).spends_quota:
+        if not plan.refusals and not plan.operation.spends_quota:
             await validate_if_possible(cluster.operator, plan)
 
     async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
@@ -236,9 +234,9 @@ class ChangeDialog(ConfirmName):
             outcome = await run_on_feed(self._state.feed, lambda cluster: self._send(cluster, plan))
             self.is_done = outcome.is_done
             self._state.changes_done += outcome.is_done
-            may_start = outcome.is_done and self._has_waited and isinstance(self._change, ResetOffsets)
+            advice = plan.operation.advice_after_wait if outcome.is_done and self._has_waited else ""
             self._show_outcome(
-                (*outcome_lines(outcome), *(_RESTART_HINT if may_start else ())),
+                (*outcome_lines(outcome), *((line(advice),) if advice else ())),
                 succeeded=is_successful(outcome),
             )
         except AdapterError as error:

@@ -7,7 +7,6 @@ from typing import Final
 
 from ktui.adapters.changes.change import ChangeSubject, SubjectKind
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
-from ktui.adapters.changes.restores.request import RESTORE_FIELDS, RestoreTopic
 from ktui.tui.dialogs.field_names import with_field_names
 from ktui.tui.text.disk_chart import concentration_lines, disk_chart
 from ktui.tui.text.sanitise import safe
@@ -54,8 +53,8 @@ def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, wi
 
 
 def _console_text(text: str, plan: ChangePlan) -> str:
-    """Sanitise a sentence of a plan. A restore's advice names the fields of its form instead of options."""
-    return safe(with_field_names(text, RESTORE_FIELDS) if isinstance(plan.change, RestoreTopic) else text)
+    """Sanitise a sentence of a plan. Its advice names the fields of the form instead of options."""
+    return safe(with_field_names(text, plan.operation.advised_fields))
 
 
 def warning_lines(plan: ChangePlan) -> Iterator[Line]:

@@ -31,7 +31,7 @@ from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_e
 from ktui.adapters.changes.groups.config_warnings import group_config_warnings
 from ktui.adapters.changes.harms import Harm, HarmCheck
 from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS
-from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions, safeguard, unreadable_error
@@ -106,6 +106,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
     name = "alter-config"
     change = AlterConfig
+    supports_validation = True
     writes_to_zookeeper = True
     documented_changes = (
         DocumentedChange(
@@ -198,6 +199,9 @@ class AlterConfigOperation(Operation[AlterConfig]):
         if result.code:
             raise alter_config_error(change, result)
         return result
+
+    def on_accepted(self, follower: ChangeFollower, change: AlterConfig) -> None:
+        follower.on_configs_changed(affects_all_topics=change.owner.kind is ConfigResourceType.BROKER)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: AlterConfig) -> ChangeEvidence:
         context.report_sent(plan)

@@ -17,7 +17,7 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.elections.config_effects import IGNORE_ELR
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION
-from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.operations.alter_config import (
     UNDO_CAUTION,
     AlterConfig,
@@ -179,6 +179,9 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             for error in _errors_by_topic(batch, results).values():
                 raise error
         return results[0]
+
+    def on_accepted(self, follower: ChangeFollower, change: AlterConfigs) -> None:
+        follower.on_configs_changed(affects_all_topics=False)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: AlterConfigs) -> ChangeEvidence:
         """Send one batch after another, and stop at the first that fails or cannot be verified."""

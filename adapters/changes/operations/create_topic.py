@@ -11,7 +11,7 @@ from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.broker_availability import read_cordoned, read_fenced
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
@@ -162,6 +162,9 @@ class CreateTopicOperation(Operation[CreateTopic]):
             f" with {counted(count, 'partition')} and replication factor {factor}" if count and factor else ""
         )
         return f"{change.name} can be created{shape}. Nothing was created."
+
+    def on_accepted(self, follower: ChangeFollower, change: CreateTopic) -> None:
+        follower.on_configs_changed(affects_all_topics=False)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: CreateTopic) -> ChangeEvidence:
         context.report_sent(plan)

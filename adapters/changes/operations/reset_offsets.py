@@ -95,6 +95,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     )
     did = "reset"
     fields = RESET_FIELDS
+    advice_after_wait = "You can restart the group's members now."
     intro = "The group must have no active members. You can review the new offsets before they are committed."
 
     def build_change(self, values: Values) -> ResetOffsets:

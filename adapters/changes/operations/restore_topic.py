@@ -19,7 +19,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.restores.request import RESTORE_FIELDS, RETRY_ADVICE, RestoreTopic
@@ -47,6 +47,7 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
     )
     done = "restored"
     fields = RESTORE_FIELDS
+    advised_fields = RESTORE_FIELDS
     intro = "The whole file is verified first. The topic must be new or empty."
 
     def build_change(self, values: Values) -> RestoreTopic:
@@ -140,6 +141,9 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         if stage is ChangeStage.CHECKING:
             return super().interruption_message(change, stage)
         return f"Interrupted: {change.topic} may lack records, configs or group offsets. {RETRY_ADVICE}"
+
+    def on_accepted(self, follower: ChangeFollower, change: RestoreTopic) -> None:
+        follower.on_configs_changed(affects_all_topics=False)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: RestoreTopic) -> ChangeEvidence:
         from ktui.adapters.changes.operations.restore_steps import RestoreRun

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from difflib import get_close_matches
 from functools import partial
@@ -27,7 +28,7 @@ from ktui.adapters.changes.loggers import (
     matches_parent,
     read_loggers,
 )
-from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.shell import format_ktui_command
@@ -163,6 +164,12 @@ class SetLogLevelOperation(Operation[SetLogLevel]):
             "duration_ms": change.duration_ms,
             "undo": plan.undo,
         }
+
+    def while_sending(
+        self, follower: ChangeFollower, plan: ChangePlan, change: SetLogLevel
+    ) -> AbstractAsyncContextManager[None]:
+        """Start or stop the logger's timer."""
+        return follower.log_level_timers.tracking(plan, change)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: SetLogLevel) -> ChangeEvidence:
         level = None if change.level == INHERIT else change.level

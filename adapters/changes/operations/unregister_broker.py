@@ -20,7 +20,7 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.elections.config_effects import read_candidates, read_degraded
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
-from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
@@ -113,6 +113,9 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             raise kafka_error(ErrorCode.INVALID_REQUEST, text)
         if await best_effort(_is_registered(admin, change.broker)) is False:
             raise kafka_error(ErrorCode.BROKER_ID_NOT_REGISTERED, f"{prefix}: it is not registered.")
+
+    def on_accepted(self, follower: ChangeFollower, change: UnregisterBroker) -> None:
+        follower.on_broker_unregistered(change.broker)
 
     async def apply(
         self, context: ApplyContext, plan: ChangePlan, change: UnregisterBroker

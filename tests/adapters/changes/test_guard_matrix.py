@@ -107,7 +107,8 @@ async def test_every_operation_can_be_planned_without_changing_the_cluster(
 ) -> None:
     plan = await gate.plan()
     assert plan.refusals == ()
-    assert plan.operation == gate.operation.name
+    assert plan.operation is gate.operation
+    assert type(plan.change) is gate.operation.change
     assert all((plan.request, plan.receiver, plan.undo))
     assert plan.command.startswith("ktui ")
     assert plan.subject.names or plan.subject.kind is SubjectKind.CLUSTER

@@ -93,11 +93,11 @@ def test_forms_offer_no_flag_that_widens_a_change_or_overrides_a_guard(name: str
     assert {(flag.is_flag, flag.is_for_shell) for flag in flags} == {(True, True)}
 
 
-def test_only_operations_that_implement_validation_offer_it() -> None:
+def test_exactly_the_operations_that_implement_validation_offer_it() -> None:
     assert not [
         each.name
         for each in OPERATIONS_BY_NAME.values()
-        if each.supports_validation and type(each).validate is Operation.validate
+        if each.supports_validation == (type(each).validate is Operation.validate)
     ]
 
 

@@ -134,7 +134,7 @@ def _command_with_confirmations(
     target: ConnectionConfig, plans: Sequence[ChangePlan], *, exports: bool
 ) -> str:
     """Return the command that resets all groups and accepts their harms."""
-    words = OPERATIONS_BY_NAME[plans[0].operation].command_args(plans[0].change)
+    words = plans[0].operation.command_args(plans[0].change)
     at = next(index for index, word in enumerate(words) if isinstance(word, Positional))
     groups = (Positional(plan.name) for plan in plans)
     export = ("--export",) if exports else ()

@@ -261,7 +261,7 @@ async def _fetch_configs(state: ConsoleState, owner: ConfigOwner | None = None) 
 
 async def _fetch_defaults(state: ConsoleState) -> TopicDefaults:
     """Fetch the brokers' defaults for new topics, or return empty defaults on failure."""
-    return await _fetch_or_default(state, lambda cluster: cluster.operator.defaults(), TopicDefaults())
+    return await _fetch_or_default(state, lambda cluster: cluster.operator.admin.defaults(), TopicDefaults())
 
 
 async def _fetch_source_topic(state: ConsoleState, like: str | None) -> SourceTopic | None:

@@ -36,9 +36,9 @@ class Cluster:
             lock=self.lock,
             paths=paths,
             patience=WaitPolicy(0.02, 0.005),
-            around_send=lambda plan: self.timers.tracking(plan, plan.change),  # type: ignore[arg-type]
+            follower=self,  # type: ignore[arg-type]
         )
-        self.timers: LogLevelTimers = LogLevelTimers(self.executor)
+        self.timers = self.log_level_timers = LogLevelTimers(self.executor)
         self.reports: asyncio.Queue[tuple[str, bool]] = asyncio.Queue()
         self.timers.report = lambda message, is_failure: self.reports.put_nowait((message, is_failure))
 
