@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import field, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, ClassVar, Final, Generic, Protocol, TypeVar, cast
+from typing import Any, ClassVar, Final, Generic, Protocol, TypeVar, cast
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo
 from ktui.adapters.changes.audit import AuditLog
@@ -45,9 +45,6 @@ from ktui.adapters.common.state_directory import (
 from ktui.adapters.parsing.fields import AnyField, Field, Values
 from ktui.adapters.polling.scope import CHANGE, LIVE, Scope
 from ktui.frozen import frozen
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.log_level_timers import LogLevelTimers
 
 SERVER_TIMEOUT_FRACTION: Final = 0.6
 """The fraction of a request's timeout that the server may use, so that its response arrives before the client
@@ -153,11 +150,18 @@ def _has_timed_out(response: object) -> bool:
     return any(isinstance(part, ChangeResult) and part.code == ErrorCode.REQUEST_TIMED_OUT for part in parts)
 
 
+class ChangeTimers(Protocol):
+    """The timers that end temporary changes of one kind."""
+
+    def tracking(self, plan: ChangePlan, change: Any) -> AbstractAsyncContextManager[None]:
+        """Start or stop the change's timer while the change is sent."""
+
+
 class ChangeFollower(Protocol):
     """What ktui keeps about a connected cluster, and polling would not update after a change."""
 
     @property
-    def log_level_timers(self) -> LogLevelTimers:
+    def log_level_timers(self) -> ChangeTimers:
         """Return the timers that restore temporary log levels."""
 
     def on_configs_changed(self, *, affects_all_topics: bool) -> None:
