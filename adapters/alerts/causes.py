@@ -155,7 +155,7 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
 
 
 def problem_observations(state: ClusterState, annotate: Annotate) -> Iterator[Observation]:
-    """Yield a sighting for each problem that can raise an alert.
+    """Yield an observation for each problem that can raise an alert.
 
     Problems that another problem explains are included: they fire no alert, but they have not recovered either.
     """
@@ -232,7 +232,7 @@ def _critical_pending_period_s(problem: Problem, flapping: Container[int | None]
 
 
 def blind_observation(reason: str) -> Observation:
-    """Return the critical sighting for a cluster that cannot be monitored when no listed problem explains why."""
+    """Return the critical observation for a cluster that cannot be monitored when no listed problem explains why."""
     annotations = {"summary": "ktui watch cannot reach the cluster", "description": reason}
     return Observation(BLIND, BLIND, BLIND, Severity.RED, BLIND_PENDING_S, annotations)
 
@@ -246,7 +246,7 @@ def unsupported_gaps(state: ClusterState) -> set[str]:
 
 
 def partly_blind_observations(state: ClusterState) -> Iterator[Observation]:
-    """Yield a sighting for each part of the cluster that cannot be checked completely."""
+    """Yield an observation for each part of the cluster that cannot be checked completely."""
     unknown = set(state.problems.not_known) - unsupported_gaps(state)
     for part, gaps in PARTS.items():
         if not unknown.isdisjoint(gaps):

@@ -86,7 +86,7 @@ class _Cause:
     is_over_limit: bool = False
     """Whether the cause's alert is due but is covered by the summary alert of its kind."""
     state: str | None = None
-    """The `state` of the latest sighting, or None if an earlier release saved the cause."""
+    """The `state` of the latest observation, or None if an earlier release saved the cause."""
 
     @property
     def is_pending(self) -> bool:
@@ -294,7 +294,7 @@ class AlertTracker:
         return changed if cause.entries else [*changed, self._fire(cause, observation, before)]
 
     def _fire(self, cause: _Cause, observation: Observation, starts_at: float) -> Alert:
-        """Create an alert from a sighting, add it to the cause and return it."""
+        """Create an alert from an observation, add it to the cause and return it."""
         alert = Alert(
             self._cluster,
             observation.key,
@@ -334,7 +334,7 @@ class AlertTracker:
         self.is_changed = True
 
     def _track_cause(self, observation: Observation, now: float) -> _Cause:
-        """Create or update the sighting's cause, and return it.
+        """Create or update the observation's cause, and return it.
 
         Time in which the cause was absent or explained is not part of its pending period.
         """
@@ -442,7 +442,7 @@ def parse_receipt(row: Any) -> Receipt:
 
 
 def _is_another_state(cause: _Cause, observation: Observation) -> bool:
-    """Return whether a group has changed its state, or has left it and entered it again since the last sighting."""
+    """Return whether a group has changed its state, or has left it and entered it again since the last observation."""
     if cause.state not in (None, observation.state):
         return True
     has_begun_again = (observation.since or 0.0) >= cause.since + observation.hold_s
@@ -450,7 +450,7 @@ def _is_another_state(cause: _Cause, observation: Observation) -> bool:
 
 
 def _pending_period_s(cause: _Cause, observation: Observation) -> float:
-    """Return the pending period of a sighting, which is longer for a planned shutdown that is not critical."""
+    """Return the pending period of an observation, which is longer for a planned shutdown that is not critical."""
     return (
         PLANNED_PENDING_S
         if cause.is_planned and observation.severity is not Severity.RED
@@ -459,7 +459,7 @@ def _pending_period_s(cause: _Cause, observation: Observation) -> float:
 
 
 def _summary_observation(kind: str, covered: Sequence[Observation]) -> Observation:
-    """Build the one sighting that represents all problems of a kind beyond the limit."""
+    """Build the one observation that represents all problems of a kind beyond the limit."""
     severity = (
         Severity.RED
         if any(observation.severity is Severity.RED for observation in covered)

@@ -244,7 +244,7 @@ class StatePublisher(SnapshotPublisher):
             updates = self._take_pending_updates()
             self._is_due = False
             self._is_building = True
-            future = daemon_thread.start(partial(self._build_state, updates), "ktui-picture")
+            future = daemon_thread.start(partial(self._build_state, updates), "ktui-state")
             future.add_done_callback(partial(self._on_state_built, updates))
         else:
             self.flush()

@@ -44,7 +44,7 @@ class ReplacementDetector:
         return message
 
     def observation(self, now: float) -> Observation | None:
-        """Return the critical sighting for a recent change, or None if there was none."""
+        """Return the critical observation for a recent change, or None if there was none."""
         identity = self._identity
         if identity is None or identity.previous_id is None or abs(now - identity.changed_at) >= ALERT_S:
             return None

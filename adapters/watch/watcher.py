@@ -254,7 +254,7 @@ class ClusterWatcher:
         self._update_health(state, unavailable_reason, now)
 
     def _check_replacement(self, state: ClusterState, now: float) -> Iterator[Observation]:
-        """Report a change of the cluster ID, and yield its sighting while it is recent."""
+        """Report a change of the cluster ID, and yield its observation while it is recent."""
         if (message := self._replacement.update(state.snapshot.cluster_id, now)) is not None:
             self.orders.log(message)
         observation = self._replacement.observation(now)

@@ -136,7 +136,7 @@ def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None
 
 
 def _draw_segments(plotext: Any, segments: Sequence[Sequence[tuple[float, float]]], marker: Any) -> None:
-    """Draw a line through each stretch, leaving gaps between them."""
+    """Draw a line through each polyline, leaving gaps between them."""
     points = [point for segment in segments for point in segment]
     if not points:
         return

@@ -94,8 +94,8 @@ class FieldRow(Vertical):
     FieldRow > Horizontal {{ height: auto; }}
     FieldRow #label {{ width: {LABEL_WIDTH - 2}; }}
     FieldRow LineInput {{ width: 1fr; }}
-    FieldRow #remark {{ width: 1fr; height: auto; min-height: 1; margin-left: {LABEL_WIDTH}; }}
-    FieldRow > Horizontal > #remark {{ margin-left: 2; }}
+    FieldRow #note {{ width: 1fr; height: auto; min-height: 1; margin-left: {LABEL_WIDTH}; }}
+    FieldRow > Horizontal > #note {{ margin-left: 2; }}
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [*ARROWS]
@@ -136,7 +136,7 @@ class FieldRow(Vertical):
         if spec.width is not None:
             self.field.styles.width = spec.width
         self._label = Note(line(spec.label + (" *" if spec.required else "")), id="label")
-        self._note = LinesPanel(wrap=True, id="remark")
+        self._note = LinesPanel(wrap=True, id="note")
 
     def compose(self) -> ComposeResult:
         parts = (self._label, Note(line(TextRun("> ", Tone.KEY))), self.field)

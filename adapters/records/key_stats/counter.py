@@ -25,7 +25,7 @@ class KeyCount:
     """A lower bound, which is exact unless the key was evicted earlier."""
     upper_bound: int
     by_range: dict[int, int]
-    """`count`, divided among the stretches of the partition in which the records were found."""
+    """`count`, divided among the ranges of the partition in which the records were found."""
 
 
 class KeyCounter:

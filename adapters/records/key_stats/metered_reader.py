@@ -1,4 +1,4 @@
-"""Fetches the stretches of a sample within its byte limit, and reuses the batches that two stretches share."""
+"""Fetches the ranges of a sample within its byte limit, and reuses the batches that two ranges share."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _ONE_BATCH: Final = 1
 
 
 class OutOfBytesError(Exception):
-    """Raised instead of fetching more than a stretch or the whole sample may."""
+    """Raised instead of fetching more than a range or the whole sample may."""
 
 
 class _Sizes(NamedTuple):
@@ -33,21 +33,21 @@ class _Sizes(NamedTuple):
 
 @dataclass(slots=True)
 class _Cursor:
-    """The state of the stretch that is being read from one partition."""
+    """The state of the range that is being read from one partition."""
 
     stop: int
     allowance: int
-    """The bytes that the stretch may still fetch."""
+    """The bytes that the range may still fetch."""
     sizes: _Sizes | None = None
     newer: RecordSet | None = None
-    """The first response of the previous stretch. Its first batch may reach back into this stretch."""
+    """The first response of the previous range. Its first batch may reach back into this range."""
     first: RecordSet | None = None
 
 
 class MeteredReader(PartitionReader):
     """A reader of committed records that measures the batches it fetches, and enforces the byte limits.
 
-    A partition's stretches must be read from newest to oldest, so that one kept response covers every shared batch.
+    A partition's ranges must be read from newest to oldest, so that one kept response covers every shared batch.
     """
 
     def __init__(self, client: KafkaClient, topic: Topic | TopicDescription, max_bytes: int) -> None:
@@ -59,7 +59,7 @@ class MeteredReader(PartitionReader):
         self._latest_sizes: _Sizes | None = None
 
     def begin(self, sample_range: SampleRange, allowance: int) -> None:
-        """Start a partition's next stretch, which may fetch `allowance` bytes."""
+        """Start a partition's next range, which may fetch `allowance` bytes."""
         cursor = _Cursor(sample_range.offsets.stop, allowance, self._latest_sizes)
         if (previous := self._cursors.get(sample_range.partition)) is not None:
             cursor.sizes = previous.sizes
@@ -99,13 +99,13 @@ def _first_offset(fetched: RecordSet) -> int:
 
 
 def _fetch_size(cursor: _Cursor, offset: int) -> int:
-    """Estimate the bytes that hold the rest of a stretch, without reaching the batches of the previous stretch."""
+    """Estimate the bytes that hold the rest of a range, without reaching the batches of the previous range."""
     if (sizes := cursor.sizes) is None:
         return MIN_FETCH_BYTES
     unfetched = inf if cursor.newer is None else _first_offset(cursor.newer) - offset
     needed = min(cursor.stop - offset, unfetched) * sizes.offset
     if sizes.batch >= min(needed, _LARGE_BATCH_BYTES):
         return _ONE_BATCH
-    # The batches at both ends of the stretch extend beyond it.
+    # The batches at both ends of the range extend beyond it.
     size = max(MIN_FETCH_BYTES, needed + 2 * sizes.batch)
     return int(min(size, unfetched * sizes.offset + sizes.batch / 2))

@@ -1,4 +1,4 @@
-"""Chooses the stretches of offsets that a sample reads.
+"""Chooses the ranges of offsets that a sample reads.
 
 Neighbouring records tend to be alike, so each partition is read in several places.
 """
@@ -15,7 +15,7 @@ MAX_PARTITIONS: Final = 256
 _MIN_RECORDS_PER_PARTITION: Final = 20
 _MIN_RANGES: Final = 3
 _SHARED_RANGES: Final = 64
-"""The number of stretches that are divided among the partitions by their share of the records."""
+"""The number of ranges that are divided among the partitions by their share of the records."""
 _EVEN_FRACTION: Final = 0.2
 """The fraction of the sample that is divided evenly, so that quiet partitions are read too."""
 
@@ -28,9 +28,9 @@ class SampleRange(NamedTuple):
 
 
 def plan_ranges(spans: Mapping[int, range], records: int, *, newest_only: bool = False) -> list[SampleRange]:
-    """Choose stretches with at most `records` offsets in total from each partition's span, in the order to read.
+    """Choose ranges with at most `records` offsets in total from each partition's span, in the order to read.
 
-    The order starts with the newest stretch of every partition and then advances evenly, so a sample that is cut
+    The order starts with the newest range of every partition and then advances evenly, so a sample that is cut
     short still covers the topic. `newest_only` takes each partition's share from the end of its span.
     """
     filled = [partition for partition, span in spans.items() if span]

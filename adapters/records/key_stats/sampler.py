@@ -102,7 +102,7 @@ async def _read_configs(client: KafkaClient, name: str) -> Mapping[str, str]:
 
 
 class _Sample:
-    """One pass over the planned stretches. Each leader is read at its own pace, with one fetch at a time."""
+    """One pass over the planned ranges. Each leader is read at its own pace, with one fetch at a time."""
 
     def __init__(
         self,
@@ -124,7 +124,7 @@ class _Sample:
         self._stopped_by: SampleLimit | None = None
 
     async def read(self, leaders: LeaderMap, deadline: float) -> None:
-        """Read the stretches until all are done or the event loop's clock reaches the deadline."""
+        """Read the ranges until all are done or the event loop's clock reaches the deadline."""
         by_leader: defaultdict[int, list[SampleRange]] = defaultdict(list)
         for sample_range in self._ranges:
             by_leader[leaders.leader((self._reader.topic.name, sample_range.partition))].append(sample_range)
@@ -137,7 +137,7 @@ class _Sample:
                 raise NoResponseError(f"no records were read within {self._limits.seconds:g} s") from None
 
     async def _read_from_leader(self, ranges: Sequence[SampleRange]) -> None:
-        """Read one leader's stretches in order, and note the errors of the partitions that fail."""
+        """Read one leader's ranges in order, and note the errors of the partitions that fail."""
         failed: set[int] = set()
         for index, sample_range in enumerate(ranges):
             if sample_range.partition in failed:
@@ -147,7 +147,7 @@ class _Sample:
             except OutOfBytesError:
                 self._stopped_by = SampleLimit.BYTES
             except OffsetOutOfRangeError as error:
-                # Retention has deleted the oldest stretch in the meantime.
+                # Retention has deleted the oldest range in the meantime.
                 if sample_range.partition not in self.tally.partitions:
                     self.errors[sample_range.partition] = error
             except _LEADER_ERRORS as error:
@@ -158,7 +158,7 @@ class _Sample:
                 failed.add(sample_range.partition)
 
     async def _read_range(self, span: SampleRange) -> None:
-        """Count the records of one stretch, within its share of the bytes that are left."""
+        """Count the records of one range, within its share of the bytes that are left."""
         reader = self._reader
         partition, offsets = span
         bytes_left = self._limits.bytes - reader.bytes_read

@@ -1,4 +1,4 @@
-"""Counts the sampled records of each stretch, and weights the counts by the offsets that the stretch represents."""
+"""Counts the sampled records of each range, and weights the counts by the offsets that the range represents."""
 
 from __future__ import annotations
 
@@ -36,10 +36,10 @@ class SizeHistogram:
 
 @dataclass(slots=True)
 class RangeTally:
-    """The counts of one stretch."""
+    """The counts of one range."""
 
     planned: int
-    """The stretch's length. A limit or an error can end the stretch earlier."""
+    """The range's length. A limit or an error can end the range earlier."""
     offsets: int = 0
     """The offsets that were scanned, including transaction markers, aborted records and gaps from compaction."""
     records: int = 0
@@ -63,21 +63,21 @@ class PartitionEstimate(NamedTuple):
 class Tally:
     """The counts of a whole sample.
 
-    Each stretch has its own weight. The byte limit ends stretches of large records early, so with one weight per
+    Each range has its own weight. The byte limit ends ranges of large records early, so with one weight per
     partition, their keys and sizes would look rare.
     """
 
     def __init__(self, readable: Mapping[int, range]) -> None:
         """Create the tally for a sample of these offsets of each partition."""
         self.partitions: dict[int, dict[int, RangeTally]] = {}
-        """The counts of the stretches that were read, by partition and first offset."""
+        """The counts of the ranges that were read, by partition and first offset."""
         self.records = 0
         self._readable = readable
         self._keys = KeyCounter()
         self._distinct = DistinctCounter()
 
     def add(self, sample_range: SampleRange, records: Sequence[Record], offsets: int) -> None:
-        """Count the records that were found in this many offsets of a stretch."""
+        """Count the records that were found in this many offsets of a range."""
         if not offsets:
             return
         keys = [record.key for record in records if record.key is not None]
@@ -100,7 +100,7 @@ class Tally:
         return sum(len(self._readable[partition]) for partition in self.partitions)
 
     def _weights(self, partition: int) -> dict[int, float]:
-        """Return the number of records that one sampled record represents, for each stretch of a partition."""
+        """Return the number of records that one sampled record represents, for each range of a partition."""
         sample_ranges = self.partitions.get(partition, {})
         planned = sum(tally.planned for tally in sample_ranges.values())
         return {
@@ -156,7 +156,7 @@ class Tally:
 
 
 def _weighted_count(key: KeyCount, weights: Mapping[int, float]) -> float:
-    """Estimate the number of records with a key in one partition, given the weights of its stretches."""
+    """Estimate the number of records with a key in one partition, given the weights of its ranges."""
     return sum(count * weights[start] for start, count in key.by_range.items())
 
 

@@ -26,7 +26,7 @@ FOLLOW = replace(SEARCH, follows=True)
 LAST = replace(SEARCH, start=LastRecords(5))
 COUNT = replace(SEARCH, query=RecordQuery(count_by=()))
 UNREAD = {"is_scanned": False}
-OFFLINE = {**UNREAD, "trouble": "no leader."}
+OFFLINE = {**UNREAD, "blocked_reason": "no leader."}
 
 
 def view(*places: dict, spec=SEARCH, stopped=StopReason.END, **fields) -> TailSnapshot:
@@ -43,7 +43,7 @@ def view(*places: dict, spec=SEARCH, stopped=StopReason.END, **fields) -> TailSn
 GAPS = {
     "partition 1 cannot be read: no leader": ("unavailable", view({}, OFFLINE, stopped=None)),
     "partition 0 could not be read to the end": ("unavailable", view(OFFLINE, stopped=StopReason.FAILED)),
-    "partition 0 could not": ("unavailable", view({"trouble": "no leader"}, spec=FOLLOW)),
+    "partition 0 could not": ("unavailable", view({"blocked_reason": "no leader"}, spec=FOLLOW)),
     "topic t is gone": (
         "topic-deleted",
         view(OFFLINE, UNREAD, stopped=StopReason.DELETED, message="Topic t is gone."),
@@ -118,7 +118,7 @@ def test_each_cause_leaves_exactly_one_gap(reason: str) -> None:
 @pytest.mark.parametrize(
     "read",
     [
-        view({"trouble": "no leader"}),
+        view({"blocked_reason": "no leader"}),
         view({}, {**OFFLINE, "is_read": False}),
         view({}, spec=FOLLOW, stopped=StopReason.INTERRUPT),
         view(UNREAD, stopped=StopReason.MAX),
@@ -176,7 +176,7 @@ def test_search_combines_the_offsets_and_doubts_of_its_topics() -> None:
 def test_unavailable_partition_counts_as_read_once_its_position_has_moved() -> None:
     places = [{**OFFLINE, "position": position} for position in range(499, 502)]
     assert view(
-        *places, {**UNREAD, "position": 500}, {"trouble": "x", "position": 500}
+        *places, {**UNREAD, "position": 500}, {"blocked_reason": "x", "position": 500}
     ).account.partitions_read == (0, 2, 3, 4)
 
 

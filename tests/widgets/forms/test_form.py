@@ -59,7 +59,7 @@ def part(pilot: Pilot[None], name: str) -> str:
 
 def remark(app: FormApp, key: str) -> str:
     row = next(row for row in app.form.query(FieldRow) if row.spec.key == key)
-    return "\n".join(shown_lines(row.query_one("#remark")))
+    return "\n".join(shown_lines(row.query_one("#note")))
 
 
 async def settled(pilot: Pilot[None]) -> None:
@@ -311,10 +311,10 @@ async def test_long_form_error_is_wrapped_rather_than_truncated() -> None:
         await pilot.press(*"orders", "ctrl+s")
         await settled(pilot)
         assert " ".join(remark(app, "name").split()) == f"! {message}"
-        assert app.form.query_one("#remark").size.height == 2
+        assert app.form.query_one("#note").size.height == 2
         await pilot.press("x")
         await pilot.pause()
-        assert app.form.query_one("#remark").size.height == 1
+        assert app.form.query_one("#note").size.height == 1
 
 
 async def test_arrow_keys_move_the_cursor_between_and_within_form_fields() -> None:

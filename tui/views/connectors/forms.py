@@ -42,7 +42,7 @@ class ConnectorForm(FormScreen):
 
     DEFAULT_CSS = f"""
     ConnectorForm FieldRow #label {{ width: {_LABEL_WIDTH}; }}
-    ConnectorForm FieldRow #remark {{ margin-left: {_LABEL_WIDTH + 2}; }}
+    ConnectorForm FieldRow #note {{ margin-left: {_LABEL_WIDTH + 2}; }}
     """
 
     def __init__(

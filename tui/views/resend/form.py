@@ -135,7 +135,7 @@ class CompactFieldRow(FieldRow):
 
     DEFAULT_CSS = """
     CompactFieldRow #label { width: 11; }
-    CompactFieldRow #remark { margin-left: 13; }
+    CompactFieldRow #note { margin-left: 13; }
     """
 
     def __init__(self, spec: FieldSpec, placeholder: str = "") -> None:

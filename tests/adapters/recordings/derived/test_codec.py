@@ -103,7 +103,12 @@ def test_seeking_restores_groups_and_connectors_without_replaying_earlier_events
 
 @pytest.mark.parametrize(
     "changed",
-    [{"parts": None}, {"parts": ()}, {"seen": None}, {"reason": "not permitted", "is_partial": True}],
+    [
+        {"partitions": None},
+        {"partitions": ()},
+        {"description": None},
+        {"reason": "not permitted", "is_partial": True},
+    ],
     ids=str,
 )
 def test_groups_with_missing_data_round_trip_through_the_recording_codec(changed: dict[str, object]) -> None:
