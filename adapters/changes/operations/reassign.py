@@ -403,14 +403,16 @@ async def _with_files(
     """Return the change with its rollback file and any journal. Neither is saved before the plan is applied.
 
     Raises RequestError if the change is batched and the cluster has an unfinished run, or if moves that start
-    together would pass the user's disk limit.
+    together would pass the user's disk limit, or else fill a disk.
     """
     moves = [Move(key, original[key], new, None) for key, new in change.moves.items()]
     if change.moves_per_broker is None:
-        if change.has_limit and change.placement is None:
-            require_room(
-                await read_disks(context.admin, moves, context.identity.brokers), moves, change.limit
-            )
+        if change.placement is None:
+            disks = await read_disks(context.admin, moves, context.identity.brokers)
+            if change.has_limit:
+                require_room(disks, moves, change.limit)
+            else:  # A disk that cannot be read must not block what may be an urgent repair.
+                require_room(replace(disks, errors={}), moves, 1.0)
         return replace(change, original=original, rollback_path=new_rollback_path(context.state_directory))
     cluster_id = context.identity.cluster_id
     if (unfinished := await asyncio.to_thread(find_journal, context.state_directory, cluster_id)) is not None:

@@ -140,7 +140,8 @@ def require_room(disks: DiskReadings, moves: Iterable[Move], limit: float) -> No
         disks.require(move.added)
         if reason := room.objection(move):
             topic, index = move.partition
-            text = f"Cannot move {topic}-{index}: {reason}. Choose another broker, or a higher --limit."
+            alternative = ", or a higher --limit" if limit < 1 else ""
+            text = f"Cannot move {topic}-{index}: {reason}. Choose another broker{alternative}."
             if room.uncertain_brokers(move):
                 text += (
                     " Equally full log directories count as one disk. If they are separate, add --max-moves."

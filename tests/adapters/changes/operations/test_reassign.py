@@ -529,7 +529,7 @@ async def test_batched_run_records_the_drained_broker(operator, options, expecte
 
 @pytest.mark.parametrize(
     ("options", "checks"),
-    [({}, 0), ({"has_limit": True}, 1), ({"has_limit": True, "placement": PLACEMENT}, 0)],
+    [({}, 1), ({"has_limit": True}, 1), ({"has_limit": True, "placement": PLACEMENT}, 0)],
 )
 async def test_disk_limit_is_checked_unless_the_planner_applied_it(
     operator, monkeypatch, options, checks

@@ -166,6 +166,18 @@ async def test_manual_reassignment_is_refused_if_a_destination_would_exceed_the_
     assert (len(cluster.started), outcome.rollback_options[-2:]) == (2, ("--limit", "50"))
 
 
+async def test_manual_reassignment_without_a_limit_is_refused_only_if_it_would_fill_a_disk(
+    executor: ChangeExecutor, cluster: ReassigningCluster
+) -> None:
+    cluster.other_bytes[4] = 90 * SIZE
+    assert not (await executor.plan(Reassign(MOVES))).refusals
+    cluster.other_bytes[4] = 98 * SIZE
+    with pytest.raises(
+        RequestError, match=r"broker 4 would be more than 100% full. Choose another broker\.$"
+    ):
+        await executor.plan(Reassign(MOVES))
+
+
 async def test_original_replica_order_is_restored_if_someone_cancels_a_reassignment_while_ktui_waits(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
