@@ -16,9 +16,11 @@ RECENT_MS: Final = 15 * 60_000
 _MAX_BYTES: Final = 8 << 20
 _READ_S: Final = 4.0
 _MIN_COMMITS: Final = 3
+"""So many commits at regular intervals come from a consumer. Fewer could be offset resets."""
 _MANY_COMMITS: Final = 10
 """So many commits come from a consumer even at irregular intervals, as when it commits after each batch."""
 _JITTER: Final = 1.5
+"""The factor by which regular intervals may differ. A consumer that is this late counts as stopped."""
 _SLACK_MS: Final = 1_000
 _MIN_SPAN_MS: Final = 2_000
 """A shorter burst of commits shows no rhythm."""
