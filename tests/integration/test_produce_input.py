@@ -170,12 +170,12 @@ def test_repeated_key_matches_any_of_the_keys(topic: OwnTopic) -> None:
     assert sorted(subprocess.check_output(command, env=env, timeout=WITHIN_S).split()) == [b"1", b"3"]
 
 
-def test_text_key_among_long_keys_gets_a_warning_only_on_a_terminal(topic: OwnTopic) -> None:
+def test_text_key_among_long_keys_gets_a_warning_in_a_pipe_and_on_a_terminal(topic: OwnTopic) -> None:
     keys = (b64encode(number.to_bytes(8)).decode() for number in range(1_000, 1_040))
     topic.produce(
         "\n".join(json.dumps({"key": {"base64": key}, "value": "v"}) for key in keys).encode(), "--json"
     )
-    assert "are binary" not in topic.produce(b"piped\n", "--key", "1007").stderr
+    assert "are binary" in topic.produce(b"piped\n", "--key", "1007").stderr
     with start(topic, "produce", topic.topic, "--key", "1007") as terminal:
         terminal.wait_for("are binary", WITHIN_S)
         paste(terminal, "typed\n")
