@@ -100,5 +100,5 @@ def view(*groups: GroupListing, **changes: object) -> GroupsSnapshot:
 
 
 def topic_consumers(*names: str, **changes: object) -> TopicConsumers:
-    values: dict[str, object] = {"asked": 3, "of": 3, "is_complete": True, **changes}
+    values: dict[str, object] = {"checked": 3, "of": 3, "is_complete": True, **changes}
     return TopicConsumers("orders", frozenset(names), **values)  # type: ignore[arg-type]

@@ -55,7 +55,7 @@ from ktui.tui.text.header import header_segments
 from ktui.tui.themes.saved_theme import save_theme
 from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal, unexpected_errors
-from ktui.tui.tty.web_driver import AddressChanged
+from ktui.tui.tty.web_address import AddressChanged
 from ktui.tui.views import keys
 from ktui.tui.views.messages import (
     Navigate,

@@ -3,15 +3,8 @@
 from __future__ import annotations
 
 from textual.drivers.web_driver import WebDriver
-from textual.message import Message
 
-
-class AddressChanged(Message):
-    """A web visitor has pressed the browser's Back or Forward."""
-
-    def __init__(self, path: str) -> None:
-        super().__init__()
-        self.path = path
+from ktui.tui.tty.web_address import AddressChanged
 
 
 class BrowserDriver(WebDriver):
