@@ -25,7 +25,7 @@ SHARDS: Final = {
     # The acceptance test; changes to topics, configs, users and quotas; lost responses; crossed cluster addresses.
     "changes": integration(
         "administration* application_acls core wrong_cluster topics_by_keyboard lost_responses quotas"
-        " uncommon_changes refusals_by_keyboard topic_changes users provisioning"
+        " uncommon_changes refusals_by_keyboard topic_changes users provisioning simulated_cluster"
     ),
     # Authentication, permissions and tunnels.
     "security": integration(

@@ -21,15 +21,17 @@ from ktui.adapters.backups.final_offsets import save_final_offsets
 from ktui.adapters.backups.group_offsets import TopicGroups
 from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError, NotSupportedError
 from ktui.adapters.common.masking import MaskRule
-from tests.support.clusters.log_cluster import LogCluster, StoredBatch
+from tests.support.clusters.simulated.partition import StoredBatch
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 
 @pytest.fixture
-def cluster(monkeypatch: pytest.MonkeyPatch) -> LogCluster:
+def cluster(monkeypatch: pytest.MonkeyPatch) -> TwoBrokerCluster:
     monkeypatch.setattr(KafkaClient, "topic_configs", AsyncMock(return_value={}))
-    made = LogCluster()
+    made = TwoBrokerCluster()
     (log,) = made.create("orders")
     for value in (b"a", b"b", b"c"):
         log.append([(None, value)])
@@ -43,7 +45,11 @@ def path(tmp_path: Path) -> Path:
 
 
 async def take_backup(
-    cluster: LogCluster, path: Path, progress: Callable[[], Any] = lambda: None, size: int = 0, **options: Any
+    cluster: TwoBrokerCluster,
+    path: Path,
+    progress: Callable[[], Any] = lambda: None,
+    size: int = 0,
+    **options: Any,
 ) -> BackupResult:
     topic = await cluster.client.describe_topic("orders")
     assert topic is not None
@@ -72,7 +78,7 @@ def compact_unread(log, key: bytes, value: bytes) -> None:
     log.append([(key, value)])
 
 
-def before_fetches(cluster: LogCluster, action: Callable[[], Any], count: int) -> None:
+def before_fetches(cluster: TwoBrokerCluster, action: Callable[[], Any], count: int) -> None:
     def act() -> None:
         action()
         if count > 1:
@@ -112,7 +118,7 @@ async def test_backup_is_incomplete_if_compaction_keeps_outrunning_it(cluster, p
 
 
 async def test_backup_is_complete_even_if_compaction_removed_the_last_offsets_of_each_partition(
-    cluster: LogCluster, path: Path
+    cluster: TwoBrokerCluster, path: Path
 ) -> None:
     for index, log in enumerate(cluster.create("orders", 40)):
         log.append([(None, bytes([index]))])
@@ -122,11 +128,14 @@ async def test_backup_is_complete_even_if_compaction_removed_the_last_offsets_of
     assert (files(path), result.path.stat().st_mode & 0o777) == ([path.name], 0o600)
 
 
-async def test_a_failure_to_list_groups_is_recorded_in_the_backup(cluster: LogCluster, path: Path) -> None:
+async def test_a_failure_to_list_groups_is_recorded_in_the_backup(
+    cluster: TwoBrokerCluster, path: Path
+) -> None:
+    cluster.disable(ApiKey.LIST_GROUPS)
     assert len((await take_backup(cluster, path)).header.group_errors) == 2
 
 
-async def test_backup_reports_a_corrupt_batch_as_an_offset_gap(cluster: LogCluster, path: Path) -> None:
+async def test_backup_reports_a_corrupt_batch_as_an_offset_gap(cluster: TwoBrokerCluster, path: Path) -> None:
     batches = cluster.topics["orders"][0].batches
     batches[1] = batches[1]._replace(data=batches[1].data[:-2] + b"x\0")
     result = await take_backup(cluster, path)
@@ -135,7 +144,7 @@ async def test_backup_reports_a_corrupt_batch_as_an_offset_gap(cluster: LogClust
 
 
 async def test_backup_reports_an_offset_gap_if_corruption_sets_the_control_bit_of_a_batch(
-    cluster: LogCluster, path: Path
+    cluster: TwoBrokerCluster, path: Path
 ) -> None:
     batches = cluster.topics["orders"][0].batches
     data = bytearray(batches[1].data)
@@ -145,7 +154,9 @@ async def test_backup_reports_an_offset_gap_if_corruption_sets_the_control_bit_o
     assert [(gap.start, gap.end) for gap in result.trailer.gaps] == [(1, 2)]
 
 
-async def test_backup_omits_aborted_records_and_transaction_markers(cluster: LogCluster, path: Path) -> None:
+async def test_backup_omits_aborted_records_and_transaction_markers(
+    cluster: TwoBrokerCluster, path: Path
+) -> None:
     (log,) = cluster.topics["orders"]
     log.begin_transaction()
     log.end_transaction(commit=False)
@@ -154,7 +165,7 @@ async def test_backup_omits_aborted_records_and_transaction_markers(cluster: Log
 
 
 async def test_backup_waits_for_an_open_transaction_to_commit_and_includes_its_records(
-    cluster: LogCluster, path: Path
+    cluster: TwoBrokerCluster, path: Path
 ) -> None:
     (log,) = cluster.topics["orders"]
     log.begin_transaction(value=b"d")
@@ -164,7 +175,7 @@ async def test_backup_waits_for_an_open_transaction_to_commit_and_includes_its_r
 
 
 async def test_backup_fails_before_fetching_if_the_topic_is_larger_than_the_free_disk_space(
-    cluster: LogCluster, path: Path
+    cluster: TwoBrokerCluster, path: Path
 ) -> None:
     with pytest.raises(ConfigError, match="--skip-space-check"):
         await take_backup(cluster, path, size=1 << 60)
@@ -180,14 +191,14 @@ async def test_backup_fails_before_fetching_if_the_topic_is_larger_than_the_free
     ],
 )
 async def test_backup_leaves_no_file_when_the_disk_is_full(
-    cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch, fault: tuple[Any, str, Any]
+    cluster: TwoBrokerCluster, path: Path, monkeypatch: pytest.MonkeyPatch, fault: tuple[Any, str, Any]
 ) -> None:
     with pytest.raises(ConfigError, match="space"):
         await take_backup(cluster, path, lambda: monkeypatch.setattr(*fault))
     assert files(path) == []
 
 
-async def test_cancelled_backup_leaves_no_file(cluster: LogCluster, path: Path) -> None:
+async def test_cancelled_backup_leaves_no_file(cluster: TwoBrokerCluster, path: Path) -> None:
     task = asyncio.create_task(take_backup(cluster, path))
     cluster.on_next_fetch = Mock(side_effect=task.cancel)
     await asyncio.wait([task])
@@ -196,7 +207,7 @@ async def test_cancelled_backup_leaves_no_file(cluster: LogCluster, path: Path) 
 
 @pytest.mark.parametrize("has_hard_links", [True, False])
 async def test_backup_fails_instead_of_overwriting_a_file_that_appears_during_the_backup(
-    cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch, has_hard_links: bool
+    cluster: TwoBrokerCluster, path: Path, monkeypatch: pytest.MonkeyPatch, has_hard_links: bool
 ) -> None:
     if not has_hard_links:
         monkeypatch.setattr(os, "link", Mock(side_effect=PermissionError))
@@ -206,14 +217,16 @@ async def test_backup_fails_instead_of_overwriting_a_file_that_appears_during_th
     assert await values(await take_backup(cluster, path.with_name("other"))) == [b"a", b"b", b"c"]
 
 
-async def test_backup_is_refused_if_the_topic_has_masked_fields(cluster: LogCluster, path: Path) -> None:
+async def test_backup_is_refused_if_the_topic_has_masked_fields(
+    cluster: TwoBrokerCluster, path: Path
+) -> None:
     with pytest.raises(GuardError, match="masks"):
         await take_backup(cluster, path, mask_rules=(MaskRule("ORD*", ".card"),))
     assert files(path) == []
 
 
 async def test_backup_fails_if_a_record_exceeds_the_line_size_limit_of_the_file_format(
-    cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch
+    cluster: TwoBrokerCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(file_writer, "MAX_LINE_BYTES", 3_000)
     cluster.topics["orders"][0].append([(None, bytes(2_000))])
@@ -226,7 +239,7 @@ async def test_backup_fails_if_a_record_exceeds_the_line_size_limit_of_the_file_
 
 @pytest.mark.parametrize("new_values", [[], [b"x", b"y", b"z"]])
 async def test_backup_fails_if_the_topic_is_recreated_midway_on_a_cluster_without_topic_ids(
-    cluster: LogCluster, path: Path, new_values: list[bytes]
+    cluster: TwoBrokerCluster, path: Path, new_values: list[bytes]
 ) -> None:
     def recreate() -> None:
         (log,) = cluster.create("orders")
@@ -241,7 +254,7 @@ async def test_backup_fails_if_the_topic_is_recreated_midway_on_a_cluster_withou
 
 
 async def test_newer_group_offsets_can_be_merged_into_a_finished_backup(
-    cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch
+    cluster: TwoBrokerCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     earlier = TopicGroups({"stopped": {0: 1}, "moving": {0: 1}, "unread": {0: 2}}, active=["stopped"])
     monkeypatch.setattr(backup, "read_topic_groups", AsyncMock(return_value=earlier))
@@ -255,7 +268,7 @@ async def test_newer_group_offsets_can_be_merged_into_a_finished_backup(
 
 
 async def test_backup_keeps_the_records_read_before_the_topic_was_deleted(
-    cluster: LogCluster, path: Path
+    cluster: TwoBrokerCluster, path: Path
 ) -> None:
     for log in cluster.create("orders", 17):  # One more than a fetch covers.
         log.append([(None, b"a")])
@@ -275,7 +288,7 @@ async def test_backup_keeps_the_records_read_before_the_topic_was_deleted(
     [(False, False, True), (True, False, False), (False, True, False)],
 )
 async def test_records_of_an_open_transaction_are_missing_only_from_a_backup_before_a_deletion(
-    cluster: LogCluster, path: Path, has_plain_record: bool, needs_open: bool, is_complete: bool
+    cluster: TwoBrokerCluster, path: Path, has_plain_record: bool, needs_open: bool, is_complete: bool
 ) -> None:
     (log,) = cluster.topics["orders"]
     log.begin_transaction()

@@ -22,8 +22,8 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError, ConnectionLostError, GuardError, RequestError
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.in_memory_cluster import with_orders
-from tests.support.clusters.admin_cluster import AdminCluster
-from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import PRODUCER_ID
 from tests.support.virtual_time import run_virtual
 
 
@@ -69,12 +69,11 @@ def test_outcome_reports_the_backup_in_its_private_directory(tmp_path, monkeypat
 def test_topic_is_kept_if_a_new_leader_rewrote_just_its_last_record(
     tmp_path, monkeypatch, count, is_only_record, is_open
 ) -> None:
-    def rewrite(cluster: WiredCluster) -> None:
+    def rewrite(cluster: SimulatedCluster) -> None:
         cluster.move_leaders()
         data = log.batches[-1].data
         log.batches[-1] = log.batches[-1]._replace(data=data[:12] + log.leader_epoch.to_bytes(4) + data[16:])
-        cluster.max_bytes = 1
-        log.open_from = count - 1 if is_open else None
+        log.open = {PRODUCER_ID: count - 1} if is_open else {}
 
     monkeypatch.chdir(tmp_path)
     scenario = Scenario({after_backup("orders"): rewrite})
@@ -101,7 +100,7 @@ def test_topic_is_kept_if_any_leader_has_unreplicated_records(tmp_path, monkeypa
 @pytest.mark.parametrize("broker", range(2, 6))
 def test_topic_is_kept_if_any_one_of_many_replicas_cannot_confirm_it(tmp_path, monkeypatch, broker) -> None:
     async def delete() -> None:
-        async with WiredCluster(5).connected() as cluster:
+        async with SimulatedCluster(5).connected() as cluster:
             cluster.create("orders")
             executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target)
             plan = await executor.plan(DeleteTopic("orders", backup_directory=tmp_path))
@@ -112,7 +111,7 @@ def test_topic_is_kept_if_any_one_of_many_replicas_cannot_confirm_it(tmp_path, m
         run_virtual(delete(), monkeypatch)
 
 
-class Forwarded(WiredCluster):
+class Forwarded(SimulatedCluster):
     """Addresses can lead to other brokers, and each broker describes only its own configs."""
 
     def __init__(self) -> None:
@@ -125,8 +124,8 @@ class Forwarded(WiredCluster):
     async def _reply(self, broker, frame):
         return await super()._reply(self.routes.get(broker, broker), frame)
 
-    def _metadata(self, request):
-        values = super()._metadata(request)
+    def _metadata(self, call):
+        values = super()._metadata(call)
         moved = [
             {**each, "port": self.ports.get(each["node_id"], each["port"])} for each in values["brokers"]
         ]
@@ -144,7 +143,7 @@ class Forwarded(WiredCluster):
         code = ErrorCode.CLUSTER_AUTHORIZATION_FAILED if self.probe_fault == "denied" else code
         return {"results": [{"error_code": code, "resource_type": 4, "resource_name": name, "configs": []}]}
 
-    async def delete(self, directory, *names: str) -> str:
+    async def delete_with_backup(self, directory, *names: str) -> str:
         """Delete topics with a backup, and return the refusal, if any."""
         executor = ChangeExecutor(BrokerAdmin(self.pool), self.target)
         each = tuple(DeleteTopic(name, backup_directory=directory) for name in names)
@@ -172,14 +171,14 @@ def test_topic_is_kept_if_every_address_leads_to_one_stale_broker(tmp_path, monk
             log.append([(b"key", b"only the new leader has this")])
             cluster.routes = {2: 1, 3: 1}
             cluster.probe_fault = probe_fault
-            assert reason in await cluster.delete(tmp_path, "orders")
+            assert reason in await cluster.delete_with_backup(tmp_path, "orders")
             assert "orders" in cluster.topics
 
     run_virtual(delete(), monkeypatch)
 
 
 async def test_backup_that_fails_midway_says_that_no_file_was_kept(tmp_path):
-    cluster = AdminCluster()
+    cluster = SimulatedCluster()
     (log,) = cluster.create("orders")
     log.append([(b"key", b"value")])
     cluster.denied.add("orders")
@@ -201,7 +200,9 @@ def test_addresses_of_a_later_topic_are_checked_too(tmp_path, monkeypatch):
             for name in ("first", "second"):
                 cluster.create(name, 1)[0].append([(b"key", b"value")])
             cluster.routes = {3: 2}
-            assert "broker 3's address leads to broker 2" in await cluster.delete(tmp_path, "first", "second")
+            assert "broker 3's address leads to broker 2" in await cluster.delete_with_backup(
+                tmp_path, "first", "second"
+            )
             assert "second" in cluster.topics
 
     run_virtual(delete(), monkeypatch)
@@ -216,7 +217,7 @@ def test_correct_addresses_are_checked_once_and_allow_the_deletion(
             cluster.create("orders")
             cluster.create("payments")
             cluster.probe_fault = probe_fault
-            assert await cluster.delete(tmp_path, "orders", "payments") == ""
+            assert await cluster.delete_with_backup(tmp_path, "orders", "payments") == ""
             assert ({"orders", "payments"} & set(cluster.topics), cluster.probes) == (set(), 3)
 
     run_virtual(delete(), monkeypatch)
@@ -230,13 +231,13 @@ def test_reused_address_of_a_dead_replica_allows_the_deletion(tmp_path, monkeypa
             cluster.fence(3)
             cluster.ports = {2: 3}
             cluster.routes = {3: 2}
-            assert await cluster.delete(tmp_path, "orders") == ""
+            assert await cluster.delete_with_backup(tmp_path, "orders") == ""
             assert "orders" not in cluster.topics
 
     run_virtual(delete(), monkeypatch)
 
 
-class SlowWitnesses(WiredCluster):
+class SlowWitnesses(SimulatedCluster):
     """Only the stale brokers respond at once."""
 
     async def respond(self, broker, api, request, timeout_s):
@@ -279,7 +280,7 @@ def test_backup_has_a_note_if_no_other_broker_responds(tmp_path, monkeypatch, fa
     def silence(cluster) -> None:
         setattr(cluster, fault, {2, 3})
 
-    trailer = run_virtual(back_up(WiredCluster(), tmp_path, silence), monkeypatch).trailer
+    trailer = run_virtual(back_up(SimulatedCluster(), tmp_path, silence), monkeypatch).trailer
     assert sum(trailer.records) == 1
     assert any("may be stale" in note for note in trailer.notes)
 
@@ -300,7 +301,7 @@ def test_new_topic_is_backed_up_although_two_stale_brokers_deny_it(tmp_path, mon
 @pytest.mark.parametrize("stale", [(1,), (1, 2)], ids=str)
 def test_deletion_without_a_backup_notices_a_write_behind_a_stale_leader(monkeypatch, stale) -> None:
     async def delete() -> None:
-        async with WiredCluster().connected() as cluster:
+        async with SimulatedCluster().connected() as cluster:
             [log] = cluster.create("orders", 1)
             executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target)
             plan = await executor.plan(DeleteTopic("orders"))

@@ -43,7 +43,7 @@ from ktui.adapters.common.running_work import running_work
 from tests.adapters.changes.audit_lines import Make, audit_lines, phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
-from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import topic
 
@@ -535,7 +535,7 @@ async def test_interrupted_work_on_a_topic_is_forgotten_once_the_topic_is_gone(
 
 def test_change_is_not_planned_from_the_broker_list_of_a_stale_broker(monkeypatch) -> None:
     async def plan() -> None:
-        async with WiredCluster().connected(2) as cluster:
+        async with SimulatedCluster().connected(2) as cluster:
             cluster.cut_off(2)
             await ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target).plan(DeleteTopic("orders"))
 

@@ -20,7 +20,7 @@ from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError
-from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 LOSS = Harm(HarmKind.LOSE_RECORDS, "10 records will be deleted.")
 OUTAGE = Harm(HarmKind.STOP_WRITES, "Writes will stop.")
@@ -29,7 +29,7 @@ CREATE = CreateTopic("new", 1, 1)
 
 class Stage:
     def __init__(self, tmp_path, monkeypatch):
-        self.cluster = AdminCluster()
+        self.cluster = SimulatedCluster()
         self.cluster.create("orders")
         self.harms = [LOSS]
         self.measurements = 0

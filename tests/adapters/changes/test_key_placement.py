@@ -19,7 +19,7 @@ from tests.adapters.changes.examples import Given
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 from tests.adapters.changes.keyed_records import KEYS, java
-from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 Place = Callable[[bytes], int]
 
@@ -36,7 +36,7 @@ class Users:
     """A topic with six partitions."""
 
     def __init__(self, paths: ChangePaths) -> None:
-        self.cluster = AdminCluster()
+        self.cluster = SimulatedCluster()
         self.logs = self.cluster.create("users", 6)
         self.paths = paths
         self.notes: list[str] = []
@@ -90,8 +90,8 @@ async def test_large_records_do_not_leave_the_partitioner_to_one_key_that_fits_b
     """A leader returns an oversized batch only for the first partition of a fetch."""
     fetch = users.cluster._fetch
 
-    async def fetch_first_only(broker, request):
-        response = await fetch(broker, request)
+    async def fetch_first_only(call):
+        response = await fetch(call)
         for partition in response["responses"][0]["partitions"][1:]:
             partition["records"] = b""
         return response

@@ -15,13 +15,13 @@ from ktui.adapters.common.errors import GuardError
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.examples import Given
-from tests.support.clusters.admin_cluster import AdminCluster
-from tests.support.clusters.config_cluster import DAY_MS
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.configs import DAY_MS
 
 
 @pytest.fixture
-def cluster() -> AdminCluster:
-    cluster = AdminCluster()
+def cluster() -> SimulatedCluster:
+    cluster = SimulatedCluster()
     cluster.create("orders")
     cluster.configs["orders"]["retention.ms"] = str(7 * DAY_MS)
     return cluster

@@ -18,8 +18,9 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.errors import NoResponseError
-from tests.support.clusters.acl_cluster import AclCluster
-from tests.support.clusters.config_cluster import DAY_MS, ConfigCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.configs import DAY_MS
+from tests.support.clusters.simulated.presets import secured_cluster
 
 ORDERS = ConfigOwner.topic("orders")
 
@@ -44,8 +45,8 @@ async def round_trips(cluster, change, paths, **options) -> int:
 
 
 @pytest.fixture
-def cluster() -> ConfigCluster:
-    cluster = ConfigCluster()
+def cluster() -> SimulatedCluster:
+    cluster = SimulatedCluster()
     cluster.create("orders")[0].append_at(int(time.time() * 1000))
     return cluster
 
@@ -77,7 +78,7 @@ async def test_default_that_synonyms_omit_adds_no_round_trip_to_deleting_an_over
 async def test_zookeeper_is_checked_alongside_the_plan_of_a_real_change(
     paths, monkeypatch, has_zookeeper, is_dry_run, checks
 ):
-    cluster = AclCluster()
+    cluster = secured_cluster()
     if has_zookeeper:
         cluster.versions[ApiKey.LEADER_AND_ISR] = VersionRange(0, 7)
     change = CreateAcls((AclEntry("User:app", "Topic", "orders", "literal", "Read", "Allow"),))

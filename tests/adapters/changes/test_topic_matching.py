@@ -22,7 +22,7 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import GuardError
 from tests.adapters.changes.operations.group_stage import Stage, stage
-from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 __all__ = ["stage"]
 NAMES = [f"tmp.{number:02}" for number in range(12)]
@@ -30,15 +30,15 @@ DELETION = DeleteTopics(tuple(map(DeleteTopic, NAMES)), ("tmp.*",))
 
 
 @pytest.fixture
-def cluster() -> AdminCluster:
-    made = AdminCluster()
+def cluster() -> SimulatedCluster:
+    made = SimulatedCluster()
     for name in (*NAMES, "TMP.upper", "_schemas", "__remote_log_metadata"):
         made.create(name)
     return made
 
 
 @pytest.fixture
-def executor(cluster: AdminCluster, paths: ChangePaths) -> ChangeExecutor:
+def executor(cluster: SimulatedCluster, paths: ChangePaths) -> ChangeExecutor:
     return ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target, paths=paths)
 
 

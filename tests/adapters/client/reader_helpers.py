@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from ktui.adapters.client.reader import PartitionReader
-from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 
-def reader_of(cluster: LogCluster, *, read_committed: bool = True) -> PartitionReader:
+def reader_of(cluster: TwoBrokerCluster, *, read_committed: bool = True) -> PartitionReader:
     return PartitionReader(cluster.client, cluster.topic("t"), read_committed=read_committed)

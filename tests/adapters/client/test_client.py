@@ -32,7 +32,7 @@ from ktui.adapters.common.errors import (
     RequestWithheldError,
 )
 from tests.adapters.client.fake_cluster import FakeCluster
-from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.patience import PATIENCE_S
 
 ORDERS = [("orders", 0), ("orders", 1), ("orders", 2)]
@@ -415,7 +415,7 @@ async def test_list_groups_is_retried_while_the_coordinator_is_loading(client: K
 async def test_description_waits_up_to_the_timeout_for_a_leader(
     elected_after_s: float, leaderless: tuple[int, ...]
 ) -> None:
-    logs = LogCluster()
+    logs = TwoBrokerCluster()
     log, _ = logs.create("orders", 2)
     log.leader = -1
     asyncio.get_running_loop().call_later(elected_after_s, setattr, log, "leader", 1)
@@ -424,7 +424,7 @@ async def test_description_waits_up_to_the_timeout_for_a_leader(
 
 
 async def test_description_waits_for_an_elected_leader_to_accept_connections() -> None:
-    logs = LogCluster()
+    logs = TwoBrokerCluster()
     (log,) = logs.create("orders", 1)
     log.leader = -1
     logs.unreachable.add(1)

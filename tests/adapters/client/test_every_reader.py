@@ -21,6 +21,7 @@ import pytest
 from ktui.adapters.backups.backup import BackupOptions, back_up_topic, backup_warnings
 from ktui.adapters.changes.groups.partition_reads import record_to_skip
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
@@ -58,8 +59,9 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Earliest, LastRecords
 from tests.adapters.records.reading.start_offsets import look_up_starts
 from tests.support.clients.dead_letters import connect_headers
-from tests.support.clusters.log_cluster import BROKERS, NOW_MS, PRODUCER_ID, ZSTD, FakePartition, LogCluster
-from tests.support.clusters.segment_cluster import SegmentCluster
+from tests.support.clusters.simulated.partition import NOW_MS, PRODUCER_ID, ZSTD, SimulatedPartition
+from tests.support.clusters.simulated.presets import BROKERS, TwoBrokerCluster
+from tests.support.clusters.simulated.segments import SegmentCluster
 from tests.support.records import record
 from tests.support.virtual_time import run_virtual
 
@@ -76,11 +78,11 @@ FOUND: Final = "found"
 class Wanted(NamedTuple):
     """A cluster, and the offset of the record with `KEY` in it."""
 
-    cluster: LogCluster
+    cluster: TwoBrokerCluster
     offset: int
 
     @property
-    def log(self) -> FakePartition:
+    def log(self) -> SimulatedPartition:
         return self.cluster.topics[TOPIC][0]
 
     @property
@@ -130,6 +132,7 @@ async def send_back_journal(wanted: Wanted) -> str | None:
 
 @reader
 async def group_why(wanted: Wanted) -> str | None:
+    wanted.cluster.disable(ApiKey.DESCRIBE_PRODUCERS)
     log = wanted.log
     inspector = PartitionInspector(wanted.cluster.pool, timeout_s=5)
     facts = PartitionFacts(
@@ -267,7 +270,7 @@ every_reader = pytest.mark.parametrize("name", READERS)
 
 def cluster_with_record(*, behind_open_transaction: bool = False, padding: int = 0) -> Wanted:
     """Write the wanted record in a committed transaction, followed by this many compressible records."""
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     for topic, first in ((TOPIC, (KEY, VALUE)), (OFFSETS_TOPIC, (COMMIT_KEY, COMMIT_VALUE))):
         (log,) = cluster.create(topic)
         if behind_open_transaction:

@@ -10,12 +10,13 @@ from ktui.adapters.client.reader import OffsetOutOfRangeError, RecordSet
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, ProtocolError, RequestError
 from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
 from tests.adapters.client.reader_helpers import reader_of
-from tests.support.clusters.log_cluster import ZSTD, LogCluster
+from tests.support.clusters.simulated.partition import ZSTD
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 
 @pytest.fixture
-def cluster() -> LogCluster:
-    cluster = LogCluster()
+def cluster() -> TwoBrokerCluster:
+    cluster = TwoBrokerCluster()
     cluster.create("t", 2)[1].leader = 2
     return cluster
 
@@ -29,7 +30,7 @@ async def reads(stream: RecordStream) -> list[list[int]]:
 
 @pytest.mark.parametrize(("read_committed", "offsets"), [(True, [2]), (False, [0, 2, 3, 4])])
 async def test_record_stream_excludes_aborted_and_open_transactions_only_with_read_committed(
-    cluster: LogCluster, read_committed: bool, offsets: list[int]
+    cluster: TwoBrokerCluster, read_committed: bool, offsets: list[int]
 ) -> None:
     log = cluster.topics["t"][0]
     reader = reader_of(cluster, read_committed=read_committed)
@@ -45,7 +46,7 @@ async def test_record_stream_excludes_aborted_and_open_transactions_only_with_re
 
 
 async def test_batch_larger_than_the_memory_limit_is_fetched_once_and_decoded_incrementally(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     cluster.topics["t"][0].append([(None, bytes(10_000))] * 8, codec=ZSTD)
     stream = RecordStream(reader_of(cluster), 0, range(1, 8), fetch_bytes=1 << 16, decoded_bytes=30_000)
@@ -54,7 +55,7 @@ async def test_batch_larger_than_the_memory_limit_is_fetched_once_and_decoded_in
 
 
 async def test_fetch_from_two_leaders_returns_records_or_an_error_for_each_partition(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     cluster.topics["t"][0].log_start = 5
     cluster.topics["t"][1].append([(None, b"v")])
@@ -65,21 +66,23 @@ async def test_fetch_from_two_leaders_returns_records_or_an_error_for_each_parti
     assert (results[1].next_offset, len(cluster.fetches)) == (1, 2)
 
 
-async def test_fetch_fails_if_the_topic_was_deleted_and_recreated(cluster: LogCluster) -> None:
+async def test_fetch_fails_if_the_topic_was_deleted_and_recreated(cluster: TwoBrokerCluster) -> None:
     reader = reader_of(cluster)
     cluster.create("t")[0].append([(None, b"of another topic")])
     with pytest.raises(RequestError, match="deleted and created again"):
         await reader.fetch(0, 0, 100)
 
 
-async def test_record_reader_reports_a_missing_permission_without_retrying(cluster: LogCluster) -> None:
+async def test_record_reader_reports_a_missing_permission_without_retrying(cluster: TwoBrokerCluster) -> None:
     cluster.denied.add("t")
     with pytest.raises(AuthorizationError, match="Read on topic t"):
         await reader_of(cluster).fetch(0, 0, 100)
     assert len(cluster.fetches) == 1
 
 
-async def test_record_reader_fails_on_a_corrupt_batch_instead_of_skipping_it(cluster: LogCluster) -> None:
+async def test_record_reader_fails_on_a_corrupt_batch_instead_of_skipping_it(
+    cluster: TwoBrokerCluster,
+) -> None:
     log = cluster.topics["t"][0]
     log.append([(None, b"a")])
     log.append([(None, b"b")])
@@ -89,7 +92,9 @@ async def test_record_reader_fails_on_a_corrupt_batch_instead_of_skipping_it(clu
 
 
 @pytest.mark.parametrize("cause", ["tiered storage", "partial batch"])
-async def test_empty_fetch_response_before_the_log_end_is_an_error(cluster: LogCluster, cause: str) -> None:
+async def test_empty_fetch_response_before_the_log_end_is_an_error(
+    cluster: TwoBrokerCluster, cause: str
+) -> None:
     """Callers read until the stream is done, so they would otherwise repeat this fetch forever."""
     log = cluster.topics["t"][0]
     log.append([(None, b"v")])
@@ -105,7 +110,7 @@ async def test_empty_fetch_response_before_the_log_end_is_an_error(cluster: LogC
 @pytest.mark.parametrize("list_offsets_version", [7, 8])
 @pytest.mark.parametrize("is_held_back", [False, True])
 async def test_record_stream_advances_to_the_log_end_if_the_last_offsets_were_compacted_away(
-    cluster: LogCluster, list_offsets_version: int, is_held_back: bool
+    cluster: TwoBrokerCluster, list_offsets_version: int, is_held_back: bool
 ) -> None:
     cluster.versions[ApiKey.LIST_OFFSETS] = VersionRange(list_offsets_version, list_offsets_version)
     log = cluster.topics["t"][0]
@@ -119,7 +124,7 @@ async def test_record_stream_advances_to_the_log_end_if_the_last_offsets_were_co
 
 
 async def test_fetch_offset_of_a_partition_does_not_advance_if_another_partition_fills_the_response(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     full, empty = cluster.topics["t"]
     full.append([(None, b"v")])
@@ -131,7 +136,7 @@ async def test_fetch_offset_of_a_partition_does_not_advance_if_another_partition
 
 
 async def test_record_stream_waits_long_enough_for_a_slow_read_from_tiered_storage(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     """Kafka 3.6 and 3.7 use the fetch's maximum wait as the deadline for tiered storage."""
     log = cluster.topics["t"][0]

@@ -13,7 +13,8 @@ from ktui.adapters.dlq import causes as module
 from ktui.adapters.dlq.causes import CauseCounter, CauseReport, detect_dead_letter_writer
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, InMemoryDeadLetters, with_dead_letters
-from tests.support.clusters.log_cluster import ZSTD, LogCluster
+from tests.support.clusters.simulated.partition import ZSTD
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 NOWHERE = Path("/nonexistent")
 
@@ -91,7 +92,7 @@ async def test_open_transaction_makes_the_dead_letter_count_incomplete_until_it_
 
 async def test_counting_dead_letters_does_not_decompress_all_partitions_at_once() -> None:
     """Each of the 24 partitions has one batch that decompresses to 4 MB."""
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     for log in cluster.create(DLQ, 24):
         log.append([(None, bytes(40_000))] * 100, codec=ZSTD)
     tracemalloc.start()

@@ -18,14 +18,15 @@ from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
 from ktui.adapters.groups.record_search import POSTPONED
 from ktui.adapters.groups.unread import FirstRecord, read_first_records
-from tests.support.clusters.log_cluster import NOW_MS, LogCluster
+from tests.support.clusters.simulated.partition import NOW_MS
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 
 class PolledLog:
     """One partition, initially with batches of 100 kB and 100 records. A record's timestamp is its offset."""
 
     def __init__(self, batches: int = 0) -> None:
-        self.cluster = LogCluster()
+        self.cluster = TwoBrokerCluster()
         (self.log,) = self.cluster.create("t")
         for first in range(0, 100 * batches, 100):
             self.log.append_at(*range(first, first + 100), size=1_000)

@@ -20,7 +20,9 @@ from ktui.adapters.groups.directory import GroupDirectory
 from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
 from ktui.adapters.groups.listed_groups import ListedGroups
 from ktui.adapters.topic_users.groups import GroupScan
-from tests.support.clusters.coordinator_cluster import PARTITIONS, CoordinatorCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.groups import OFFSETS_PARTITIONS
+from tests.support.clusters.simulated.presets import coordinating_cluster
 from tests.support.patience import PATIENCE_S
 
 GROUP = "team-billing"
@@ -33,21 +35,19 @@ both_reads = pytest.mark.parametrize(
 
 
 @pytest.fixture
-def cluster() -> CoordinatorCluster:
-    cluster = CoordinatorCluster()
+def cluster() -> SimulatedCluster:
+    cluster = coordinating_cluster()
     cluster.create("orders")
     cluster.groups = {GROUP: {("orders", 0): 20}, OTHER: {}}
-    assert partition_of(GROUP, PARTITIONS) != partition_of(OTHER, PARTITIONS)
+    assert partition_of(GROUP, OFFSETS_PARTITIONS) != partition_of(OTHER, OFFSETS_PARTITIONS)
     return cluster
 
 
-def directory(cluster: CoordinatorCluster, timeout_s: float = PATIENCE_S) -> GroupDirectory:
+def directory(cluster: SimulatedCluster, timeout_s: float = PATIENCE_S) -> GroupDirectory:
     return GroupDirectory(KafkaClient(cluster.pool, timeout_s=timeout_s), cluster.brokers)
 
 
-def after_requests(
-    cluster: CoordinatorCluster, api: ApiKey, count: int, action: Callable[[], object]
-) -> None:
+def after_requests(cluster: SimulatedCluster, api: ApiKey, count: int, action: Callable[[], object]) -> None:
     cluster.before_request = lambda _: action() if cluster.count(api) > count else None
 
 
@@ -56,15 +56,15 @@ def test_probe_names_cover_every_partition(count: int) -> None:
     assert [coordinator_partition(name, count) for name in probe_names(count)] == list(range(count))
 
 
-async def test_complete_listing_lists_once_and_probes_in_batches(cluster: CoordinatorCluster) -> None:
+async def test_complete_listing_lists_once_and_probes_in_batches(cluster: SimulatedCluster) -> None:
     listed = await directory(cluster).read()
-    assert (list(listed.groups), listed.gaps, len(listed.loaded)) == ([OTHER, GROUP], (), PARTITIONS)
+    assert (list(listed.groups), listed.gaps, len(listed.loaded)) == ([OTHER, GROUP], (), OFFSETS_PARTITIONS)
     to_one = [api for broker, api in cluster.received if broker == 1 and api != ApiKey.METADATA]
     assert to_one == [*[ApiKey.DESCRIBE_GROUPS] * 2, ApiKey.LIST_GROUPS, ApiKey.DESCRIBE_GROUPS]
 
 
 async def test_listed_group_needs_no_probe_and_an_absent_one_only_its_coordinator(
-    cluster: CoordinatorCluster,
+    cluster: SimulatedCluster,
 ) -> None:
     await directory(cluster).find([GROUP])
     assert [api for _, api in cluster.received] == [ApiKey.LIST_GROUPS] * 3
@@ -75,7 +75,7 @@ async def test_listed_group_needs_no_probe_and_an_absent_one_only_its_coordinato
 @both_reads
 @pytest.mark.parametrize("moves", [False, True], ids=["leader", "another-broker"])
 async def test_listing_waits_for_the_coordinator_with_probes_alone(
-    cluster: CoordinatorCluster, read: Read, moves: bool
+    cluster: SimulatedCluster, read: Read, moves: bool
 ) -> None:
     leader = cluster.unload(GROUP)
     owner = leader % 3 + 1 if moves else leader
@@ -87,7 +87,7 @@ async def test_listing_waits_for_the_coordinator_with_probes_alone(
 
 @both_reads
 async def test_listing_waits_for_a_coordinator_that_says_that_it_is_loading(
-    cluster: CoordinatorCluster, read: Read
+    cluster: SimulatedCluster, read: Read
 ) -> None:
     cluster.loading = set(cluster.brokers)
     after_requests(cluster, ApiKey.LIST_GROUPS, 60, cluster.loading.clear)
@@ -98,7 +98,7 @@ async def test_listing_waits_for_a_coordinator_that_says_that_it_is_loading(
 @both_reads
 @pytest.mark.parametrize("is_topic_hidden", [False, True])
 async def test_partition_that_is_never_loaded_is_a_gap(
-    cluster: CoordinatorCluster, read: Read, is_topic_hidden: bool
+    cluster: SimulatedCluster, read: Read, is_topic_hidden: bool
 ) -> None:
     cluster.may_describe = lambda name: not (is_topic_hidden and name == OFFSETS)
     cluster.unload(GROUP)
@@ -110,7 +110,7 @@ async def test_partition_that_is_never_loaded_is_a_gap(
 @both_reads
 @pytest.mark.parametrize("loads", [False, True], ids=["resigns", "loads"])
 async def test_one_accepted_probe_does_not_cover_a_listing(
-    cluster: CoordinatorCluster, read: Read, loads: bool
+    cluster: SimulatedCluster, read: Read, loads: bool
 ) -> None:
     """The broker never holds the partition while it lists, but does so for the probe before or after."""
     leader = cluster.unload(GROUP)
@@ -133,14 +133,14 @@ async def test_one_accepted_probe_does_not_cover_a_listing(
 @both_reads
 @pytest.mark.parametrize("is_topic_hidden", [False, True])
 async def test_cluster_that_never_had_a_group_has_no_gap(read: Read, is_topic_hidden: bool) -> None:
-    cluster = CoordinatorCluster(is_fresh=True)
+    cluster = SimulatedCluster()
     cluster.may_describe = lambda name: not (is_topic_hidden and name == OFFSETS)
     listed = await read(directory(cluster))
     assert (listed.groups, listed.gaps, listed.why_unavailable(GROUP)) == ({}, (), None)
     assert cluster.count(ApiKey.FIND_COORDINATOR) == 0
 
 
-async def test_denied_probe_is_no_gap_and_logs_one_denial_per_broker(cluster: CoordinatorCluster) -> None:
+async def test_denied_probe_is_no_gap_and_logs_one_denial_per_broker(cluster: SimulatedCluster) -> None:
     cluster.may_describe = lambda name: name.startswith("team-")
     listed = await directory(cluster).read()
     assert (list(listed.groups), listed.gaps, cluster.denials) == ([OTHER, GROUP], (), 3)
@@ -149,7 +149,7 @@ async def test_denied_probe_is_no_gap_and_logs_one_denial_per_broker(cluster: Co
     assert cluster.denials == 3
 
 
-async def test_prefixed_acl_is_enough_to_wait_for_a_named_group(cluster: CoordinatorCluster) -> None:
+async def test_prefixed_acl_is_enough_to_wait_for_a_named_group(cluster: SimulatedCluster) -> None:
     cluster.may_describe = lambda name: name.startswith("team-")
     cluster.unload(GROUP)
     listed = await directory(cluster, SHORT_S).find([GROUP])
@@ -157,34 +157,34 @@ async def test_prefixed_acl_is_enough_to_wait_for_a_named_group(cluster: Coordin
 
 
 @both_reads
-async def test_unsupported_probe_is_no_gap(cluster: CoordinatorCluster, read: Read) -> None:
-    del cluster.versions[ApiKey.DESCRIBE_GROUPS]
+async def test_unsupported_probe_is_no_gap(cluster: SimulatedCluster, read: Read) -> None:
+    cluster.disable(ApiKey.DESCRIBE_GROUPS)
     cluster.unload(GROUP)
     listed = await read(directory(cluster))
     assert (list(listed.groups), listed.gaps) == ([OTHER], ())
 
 
-async def test_poll_probes_again_only_after_a_leader_change(cluster: CoordinatorCluster) -> None:
+async def test_poll_probes_again_only_after_a_leader_change(cluster: SimulatedCluster) -> None:
     await directory(cluster).read()
-    cluster.received.clear()
+    cluster.log.clear()
     cluster.unload(GROUP)
     with automatic():
         assert not (await directory(cluster).read()).gaps
         assert cluster.count(ApiKey.DESCRIBE_GROUPS) == 0
-        cluster.topics[OFFSETS][partition_of(GROUP, PARTITIONS)].leader_epoch += 1
+        cluster.topics[OFFSETS][partition_of(GROUP, OFFSETS_PARTITIONS)].leader_epoch += 1
         for _ in range(2):
             assert (await directory(cluster, SHORT_S).read()).gaps
 
 
-async def test_explicit_read_does_not_rely_on_an_earlier_probe(cluster: CoordinatorCluster) -> None:
+async def test_explicit_read_does_not_rely_on_an_earlier_probe(cluster: SimulatedCluster) -> None:
     await directory(cluster).read()
     cluster.unload(GROUP)
     assert (await directory(cluster, SHORT_S).read()).gaps
 
 
-async def test_failed_broker_leaves_only_its_own_groups_in_doubt(cluster: CoordinatorCluster) -> None:
+async def test_failed_broker_leaves_only_its_own_groups_in_doubt(cluster: SimulatedCluster) -> None:
     cluster.unreachable.add(1)
-    by_leader = {cluster.owners[index]: name for index, name in enumerate(probe_names(PARTITIONS))}
+    by_leader = {cluster.owners[index]: name for index, name in enumerate(probe_names(OFFSETS_PARTITIONS))}
     listed = await directory(cluster).find([by_leader[1], by_leader[3]])
     assert [list(listed.possible_coordinators(by_leader[one])) for one in (1, 3)] == [[1], []]
     assert [gap.broker for gap in listed.gaps] == [1]
@@ -192,13 +192,13 @@ async def test_failed_broker_leaves_only_its_own_groups_in_doubt(cluster: Coordi
 
 @pytest.mark.parametrize("leader", [-1, 9], ids=["no-leader", "dead-leader-in-frozen-metadata"])
 async def test_offline_partition_is_a_gap_and_its_groups_are_neither_missing_nor_new(
-    cluster: CoordinatorCluster, leader: int
+    cluster: SimulatedCluster, leader: int
 ) -> None:
     cluster.unload(GROUP)
-    cluster.topics[OFFSETS][partition_of(GROUP, PARTITIONS)].leader = leader
+    cluster.topics[OFFSETS][partition_of(GROUP, OFFSETS_PARTITIONS)].leader = leader
     del cluster.groups[OTHER]
     (gap,) = (await directory(cluster).read()).gaps
-    assert gap.reason.startswith(f"no leader for 1 of {PARTITIONS} partitions")
+    assert gap.reason.startswith(f"no leader for 1 of {OFFSETS_PARTITIONS} partitions")
     admin = BrokerAdmin(cluster.pool)
     assert (await coordinators.fetch_group_or_new(admin, OTHER)).is_new
     for fetch in (coordinators.fetch_group_or_new, coordinators.require_group):
@@ -207,15 +207,15 @@ async def test_offline_partition_is_a_gap_and_its_groups_are_neither_missing_nor
         assert raised.value.code == ErrorCode.COORDINATOR_NOT_AVAILABLE
 
 
-async def test_unreadable_metadata_is_a_gap(cluster: CoordinatorCluster) -> None:
-    cluster.lost_requests = [ApiKey.METADATA] * 20
+async def test_unreadable_metadata_is_a_gap(cluster: SimulatedCluster) -> None:
+    cluster.drop_next(ApiKey.METADATA, times=20)
     listed = await directory(cluster).read()
     assert (GROUP in listed.groups, [gap.where for gap in listed.gaps]) == (True, [OFFSETS])
 
 
 @pytest.mark.parametrize("is_loaded", [False, True])
 async def test_plans_know_whether_they_have_seen_every_group(
-    cluster: CoordinatorCluster, is_loaded: bool
+    cluster: SimulatedCluster, is_loaded: bool
 ) -> None:
     if not is_loaded:
         cluster.unload(GROUP)
@@ -235,7 +235,7 @@ async def test_scan_of_many_topics_does_not_name_them_for_every_group(cluster, m
     assert (GROUP in scan.reports, list(scan.gaps())) == (True, [])
 
 
-async def test_group_of_a_loading_coordinator_is_neither_missing_nor_new(cluster: CoordinatorCluster) -> None:
+async def test_group_of_a_loading_coordinator_is_neither_missing_nor_new(cluster: SimulatedCluster) -> None:
     leader = cluster.unload(GROUP)
     for fetch in (coordinators.fetch_group_or_new, coordinators.require_group):
         with pytest.raises(RequestError, match="its coordinator is still loading or moving"):

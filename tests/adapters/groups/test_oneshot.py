@@ -28,7 +28,7 @@ from tests.adapters.groups.coordinators import (
     pool_of,
     snapshot_of,
 )
-from tests.support.clusters.coordinator_cluster import CoordinatorCluster
+from tests.support.clusters.simulated.presets import coordinating_cluster
 from tests.support.patience import PATIENCE_S
 
 
@@ -140,7 +140,7 @@ async def test_lag_is_read_from_the_new_leader_when_the_cached_leader_is_outdate
 
 @pytest.mark.parametrize("finishes", [True, False])
 async def test_details_wait_for_a_coordinator_that_has_started_to_load(finishes: bool) -> None:
-    cluster = CoordinatorCluster()
+    cluster = coordinating_cluster()
     cluster.groups = {"billing": {}}
     owner = cluster.unload("billing")
     cluster.load("billing", owner)

@@ -16,13 +16,13 @@ from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.state_publisher import ClusterState, StateListener
 from ktui.adapters.polling import liveness
 from ktui.tui.problems.verdict import health_verdict
-from tests.support.network import simulated_cluster
-from tests.support.network.simulated_cluster import SimulatedCluster, Values
+from tests.support.network import distant_cluster
+from tests.support.network.distant_cluster import DistantCluster, Values
 from tests.support.outages.incident import is_shown_up
 from tests.support.virtual_time import seconds_until
 
 
-class Cluster(SimulatedCluster, StateListener):
+class Cluster(DistantCluster, StateListener):
     """Brokers that can die, and every state of a console that watches them. Only the first three lead partitions."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, count: int = 3) -> None:
@@ -37,8 +37,8 @@ class Cluster(SimulatedCluster, StateListener):
         self._monkeypatch = monkeypatch
         self._ping = liveness.ping
         handlers = {ApiKey.DESCRIBE_CLUSTER: self._describe, ApiKey.LIST_TRANSACTIONS: lambda *_: {}}
-        monkeypatch.setattr(simulated_cluster, "BROKERS", self.ids)
-        monkeypatch.setattr(simulated_cluster, "_HANDLERS", {**simulated_cluster._HANDLERS, **handlers})
+        monkeypatch.setattr(distant_cluster, "BROKERS", self.ids)
+        monkeypatch.setattr(distant_cluster, "_HANDLERS", {**distant_cluster._HANDLERS, **handlers})
         monkeypatch.setattr(liveness, "ping", self._count_probe)
 
     def on_state(self, picture: ClusterState) -> None:
@@ -94,7 +94,7 @@ class Cluster(SimulatedCluster, StateListener):
     def _describe(self, request: Any, broker: int) -> Values:
         return {
             "brokers": [
-                {**each, "is_fenced": each["port"] in self.fenced} for each in simulated_cluster._brokers()
+                {**each, "is_fenced": each["port"] in self.fenced} for each in distant_cluster._brokers()
             ]
         }
 

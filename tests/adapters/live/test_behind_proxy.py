@@ -29,8 +29,8 @@ from ktui.tui.problems.lines import impact_lines, next_step_line
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
 from tests.adapters.live.proxied_cluster import CONTROLLER_PORT, Proxied, idle
-from tests.support.network import simulated_cluster
-from tests.support.network.simulated_cluster import HOST, Values
+from tests.support.network import distant_cluster
+from tests.support.network.distant_cluster import HOST, Values
 from tests.support.outages.incident import is_shown_up
 from tests.support.virtual_time import seconds_until
 
@@ -234,7 +234,7 @@ def test_console_backs_off_from_a_fenced_broker_and_sees_it_return_at_once(clust
 
 def deny_foreign_partitions(cluster: Proxied) -> None:
     """Have each broker reject ListOffsets for the partitions that it does not lead."""
-    list_offsets = simulated_cluster._HANDLERS[ApiKey.LIST_OFFSETS]
+    list_offsets = distant_cluster._HANDLERS[ApiKey.LIST_OFFSETS]
 
     def respond(request: Any, broker: int) -> Values:
         response = list_offsets(request, broker)
@@ -244,7 +244,7 @@ def deny_foreign_partitions(cluster: Proxied) -> None:
                     row["error_code"] = ErrorCode.NOT_LEADER_OR_FOLLOWER
         return response
 
-    cluster._monkeypatch.setitem(simulated_cluster._HANDLERS, ApiKey.LIST_OFFSETS, respond)
+    cluster._monkeypatch.setitem(distant_cluster._HANDLERS, ApiKey.LIST_OFFSETS, respond)
 
 
 def test_console_names_swapped_addresses_until_they_are_corrected(cluster: Proxied) -> None:

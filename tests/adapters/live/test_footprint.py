@@ -21,8 +21,8 @@ from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.state_publisher import ClusterState, StatePublisher
 from ktui.adapters.polling.rest import REST_AFTER_S
-from tests.support.network import simulated_cluster
-from tests.support.network.simulated_cluster import BROKERS, GROUP, SimulatedCluster, Values
+from tests.support.network import distant_cluster
+from tests.support.network.distant_cluster import BROKERS, GROUP, DistantCluster, Values
 from tests.support.virtual_time import seconds_until
 
 _IN_BOTH_MODES: Final = {
@@ -60,24 +60,24 @@ class IdleConsole:
     """The pollers of a console that shows a topic and the groups."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, mode: Mode = Mode.KRAFT) -> None:
-        self.brokers = SimulatedCluster(round_trip_s=0.01)
+        self.brokers = DistantCluster(round_trip_s=0.01)
         self.states: list[ClusterState] = []
         self._monkeypatch = monkeypatch
         monkeypatch.setattr("random.uniform", lambda low, high: (low + high) / 2)
         self._config_reads = Counter[str]()
-        handlers = {**simulated_cluster._HANDLERS, ApiKey.DESCRIBE_CONFIGS: self._configs}
-        monkeypatch.setattr(simulated_cluster, "_HANDLERS", handlers)
+        handlers = {**distant_cluster._HANDLERS, ApiKey.DESCRIBE_CONFIGS: self._configs}
+        monkeypatch.setattr(distant_cluster, "_HANDLERS", handlers)
         if mode is Mode.ZOOKEEPER:
-            highest = json.loads(simulated_cluster._RANGES.read_text())["3.9"]["zookeeper"]
+            highest = json.loads(distant_cluster._RANGES.read_text())["3.9"]["zookeeper"]
             keys = [{"api_key": int(key), "max_version": top} for key, top in highest.items()]
             self.respond(ApiKey.API_VERSIONS, api_keys=keys)
             self.respond(ApiKey.METADATA, controller_id=1)
 
     def _configs(self, request: Any, broker: int) -> Values:
         """Count topic configs separately, because they block a request handler while ZooKeeper is down."""
-        has_topic = any(each.resource_type == simulated_cluster._TOPIC_RESOURCE for each in request.resources)
+        has_topic = any(each.resource_type == distant_cluster._TOPIC_RESOURCE for each in request.resources)
         self._config_reads["topic configs" if has_topic else "broker configs"] += 1
-        return simulated_cluster._configs(request, broker)
+        return distant_cluster._configs(request, broker)
 
     def respond(self, api: ApiKey, **values: object) -> None:
         self.brokers.overrides.update({(broker, api): values for broker in BROKERS})
@@ -129,7 +129,7 @@ def test_idle_console_sends_only_the_listed_requests(
 
 
 def test_only_the_documented_liveness_polls_are_exempt_from_the_limit() -> None:
-    pollers = make_cluster(SimulatedCluster().target).poll._pollers
+    pollers = make_cluster(DistantCluster().target).poll._pollers
     assert {type(poller).__name__ for poller in pollers if poller.is_vital} == LIVENESS_POLLS
 
 
@@ -192,7 +192,7 @@ def test_sharing_responses_does_not_delay_failure_detection(
         ]
         console.brokers.held.update((broker, key) for broker in hung for key in ApiKey)
         if fault == "fenced":
-            *active, last = simulated_cluster._brokers()
+            *active, last = distant_cluster._brokers()
             console.respond(ApiKey.METADATA, brokers=active)
             console.respond(ApiKey.DESCRIBE_CLUSTER, brokers=[*active, {**last, "is_fenced": True}])
         delays_s.append(await seconds_until(is_noticed))

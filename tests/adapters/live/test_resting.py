@@ -16,8 +16,8 @@ from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.polling import rest, topics
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.sampling import poller as rates_poller
-from tests.support.network import simulated_cluster
-from tests.support.network.simulated_cluster import BROKERS, GROUP, SimulatedCluster, Values
+from tests.support.network import distant_cluster
+from tests.support.network.distant_cluster import BROKERS, GROUP, DistantCluster, Values
 from tests.support.virtual_time import seconds_until
 
 T = TypeVar("T")
@@ -33,7 +33,7 @@ class Console:
     """The pollers of a console on a simulated cluster, whose offsets, replicas and brokers a test can change."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, *, rests: bool = True) -> None:
-        self.brokers = SimulatedCluster(round_trip_s=0.01)
+        self.brokers = DistantCluster(round_trip_s=0.01)
         self.end_offsets = Counter[str]()
         self.out_of_sync: set[str] = set()
         self.with_groups = False
@@ -53,7 +53,7 @@ class Console:
             ApiKey.OFFSET_FETCH: self._offset_fetch,
             ApiKey.LIST_TRANSACTIONS: lambda *_: {},
         }
-        monkeypatch.setattr(simulated_cluster, "_HANDLERS", {**simulated_cluster._HANDLERS, **handlers})
+        monkeypatch.setattr(distant_cluster, "_HANDLERS", {**distant_cluster._HANDLERS, **handlers})
 
     def _metadata(self, request: Any, broker: int) -> Values:
         response = self.brokers._metadata(request, broker)
@@ -75,7 +75,7 @@ class Console:
         return {"groups": [{"group_id": GROUP, "topics": [topic]}]}
 
     def _describe_cluster(self, request: Any, broker: int) -> Values:
-        brokers = simulated_cluster._brokers()
+        brokers = distant_cluster._brokers()
         return {"brokers": [{**each, "is_fenced": each["broker_id"] in self.fenced} for each in brokers]}
 
     def run(self, scenario: Callable[[], Awaitable[T]]) -> T:

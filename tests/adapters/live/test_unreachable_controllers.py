@@ -11,7 +11,7 @@ from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_heal
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.safe_to_stop.observation import node_statuses
 from tests.adapters.live.proxied_cluster import Proxied
-from tests.support.network.simulated_cluster import HOST, Values
+from tests.support.network.distant_cluster import HOST, Values
 
 VOTERS = (7, 8, 9)
 

@@ -27,39 +27,40 @@ from ktui.tui.cli.records.tail_json import summary_document
 from ktui.tui.cli.records.tail_text import tail_summary
 from ktui.tui.views.tail.lines import counts_line, empty_list_message
 from ktui.widgets.text.cells import plain
-from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
+from tests.support.clusters.simulated.partition import NOW_MS, PRODUCER_ID, SimulatedPartition
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
 SEARCH = TailSpec("t", EARLIEST, follows=False)
 COUNT = RecordQuery(count_by=())
-Fault = Callable[[FakePartition], object]
+Fault = Callable[[SimulatedPartition], object]
 
 
-def take_offline(log: FakePartition) -> None:
+def take_offline(log: SimulatedPartition) -> None:
     log.leader = -1
 
 
-def corrupt(log: FakePartition) -> None:
+def corrupt(log: SimulatedPartition) -> None:
     log.batches[0] = log.batches[0]._replace(data=log.batches[0].data.replace(b"value", b"VALUE"))
 
 
-def block(log: FakePartition) -> None:
-    log.open_from = 0
+def block(log: SimulatedPartition) -> None:
+    log.open[PRODUCER_ID] = 0
 
 
 FAULTS = {"unavailable": take_offline, "corrupt": corrupt, "open-transaction": block}
 
 
-def cluster_with(fault: Fault) -> LogCluster:
+def cluster_with(fault: Fault) -> TwoBrokerCluster:
     """Return a topic whose only record is in partition 1, which has the fault."""
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     log = cluster.create("t", 2)[1]
     log.append([(b"k", b"value")])
     fault(log)
     return cluster
 
 
-def read(cluster: LogCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -> TailSnapshot:
+def read(cluster: TwoBrokerCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -> TailSnapshot:
     async def discard(records: Sequence[Record]) -> None:
         del records
 
@@ -71,7 +72,7 @@ def read(cluster: LogCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -
     return run_virtual(run(), monkeypatch)
 
 
-def follow(cluster: LogCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -> TailSnapshot:
+def follow(cluster: TwoBrokerCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -> TailSnapshot:
     async def run() -> TailSnapshot:
         tail = await start_tail(cluster, replace(spec, follows=True))
         await asyncio.sleep(5)
@@ -184,7 +185,7 @@ def test_count_that_stops_at_max_records_names_the_unread_partition(monkeypatch:
 def test_tail_summary_reports_a_start_offset_that_is_deleted_or_past_the_log_end(
     offset: int, matched: int, is_complete: bool, kinds: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("t")
     log.log_start = 20
     log.append([(b"k", b"v")] * 10)
@@ -197,7 +198,7 @@ def test_tail_summary_reports_a_start_offset_that_is_deleted_or_past_the_log_end
 def test_tail_keeps_a_requested_start_offset_beyond_the_last_stable_offset(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("t")
     log.begin_transaction()
     log.append([(b"k", b"v")] * 9)
@@ -214,9 +215,9 @@ async def test_tail_is_incomplete_if_the_offset_lookup_for_its_start_time_fails(
     assert "partition 3: timed out" in str(context.view().message)
 
 
-def replayed() -> LogCluster:
+def replayed() -> TwoBrokerCluster:
     """Return a topic with 20 old records of 10 keys between two current records."""
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("t")
     log.append([(b"first", b"v")], timestamp=NOW_MS + 1)
     log.append([(b"k%d" % (number % 10), b"v") for number in range(20)], timestamp=NOW_MS - 1)

@@ -8,13 +8,13 @@ import pytest
 
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.review import reviewer
-from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import broker, kraft
 
 
 @pytest.mark.parametrize(("patterns", "is_reported"), [((), True), (("pay*",), True), (("ord*",), False)])
 async def test_review_reports_hidden_topics_if_they_are_selected(monkeypatch, patterns, is_reported) -> None:
-    cluster = AdminCluster()
+    cluster = SimulatedCluster()
     cluster.create("orders")
     sizes = DiskSizes(1, {}, {}, replicas={1: {"orders": {0: 1}, "payments": {0: 1}}})
     monkeypatch.setattr(reviewer, "read_sizes", AsyncMock(return_value=(sizes, [])))

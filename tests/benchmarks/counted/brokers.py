@@ -14,7 +14,7 @@ from tests.adapters.client.connections.scripted_link import response
 from tests.benchmarks.counted.inside.lockstep import EPOCH
 from tests.benchmarks.counted.logs import GrowingLog, StoredLog, WrittenLog
 from tests.support.kio_schemas import load_request_schema
-from tests.support.network.simulated_cluster import BROKERS, HOST, SimulatedCluster, Values
+from tests.support.network.distant_cluster import BROKERS, HOST, DistantCluster, Values
 
 BOOTSTRAP: Final = ("-b", f"{HOST}:{BROKERS[0]}")
 PARTITIONS: Final = 10
@@ -32,7 +32,7 @@ def topic_name(number: int) -> str:
     return f"prod.shop.t{number:05}.events"
 
 
-class BusyCluster(SimulatedCluster):
+class BusyCluster(DistantCluster):
     """Every fourth topic has traffic, and every second topic has a consumer group."""
 
     def __init__(self, topics: int = 0, stored: Mapping[str, Sequence[StoredLog]] | None = None) -> None:

@@ -166,7 +166,7 @@ class SimulatedBroker(Coordinator):
         return self._reply(request, responses=topics)
 
 
-class SimulatedCluster:
+class WorldCluster:
     """What the brokers of a world report now. `RecordedCluster` has the same methods."""
 
     def __init__(self, world: World) -> None:
@@ -189,7 +189,7 @@ class SimulatedCluster:
         return FirstRecord(at.offset, group.timestamp_ms(at.offset), group.end(time.monotonic()))
 
 
-def bypass_sockets(source: SimulatedCluster | RecordedCluster, patch: pytest.MonkeyPatch) -> None:
+def bypass_sockets(source: WorldCluster | RecordedCluster, patch: pytest.MonkeyPatch) -> None:
     """Give the poller the stub brokers' responses without encoding them, which would take most of a long run."""
 
     async def list_groups(link: int, broker: int) -> object:

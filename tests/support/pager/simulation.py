@@ -30,7 +30,7 @@ from tests.adapters.groups.coordinators import pool_of
 from tests.adapters.watch.scripted_watcher import ScriptedSupervisor
 from tests.support.pager.brokers import (
     SimulatedBroker,
-    SimulatedCluster,
+    WorldCluster,
     bypass_sockets,
 )
 from tests.support.pager.recording import RecordedCluster
@@ -43,9 +43,7 @@ def simulate(world: World, state_directory: Path, *, uses_sockets: bool) -> list
     """Return the alerts that the world causes."""
     allowed = (group for group in world.groups.values() if group.allowance_s)
     limits = ProblemLimits(tuple((group.name, group.allowance_s) for group in allowed))
-    return _run(
-        _Simulation(world, SimulatedCluster(world), limits), state_directory, uses_sockets=uses_sockets
-    )
+    return _run(_Simulation(world, WorldCluster(world), limits), state_directory, uses_sockets=uses_sockets)
 
 
 def replay(
@@ -73,9 +71,7 @@ def _run(simulation: _Simulation, state_directory: Path, *, uses_sockets: bool) 
 
 
 class _Simulation:
-    def __init__(
-        self, world: World, source: SimulatedCluster | RecordedCluster, limits: ProblemLimits
-    ) -> None:
+    def __init__(self, world: World, source: WorldCluster | RecordedCluster, limits: ProblemLimits) -> None:
         self.world = world
         self.source = source
         self._limits = limits

@@ -32,7 +32,7 @@ from ktui.tui.cli.records.produce_runner import produce_lines
 from ktui.tui.cli.records.tail_runner import tail_topic
 from ktui.tui.cli.topics.describing import describe_topics
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
-from tests.support.network.simulated_cluster import BROKERS, GROUP, HOST, RECORDS, TOPICS, SimulatedCluster
+from tests.support.network.distant_cluster import BROKERS, GROUP, HOST, RECORDS, TOPICS, DistantCluster
 
 SASL_PLAIN = """
 security.protocol=SASL_PLAINTEXT
@@ -42,8 +42,8 @@ sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule require
 
 
 @pytest.fixture
-def cluster() -> SimulatedCluster:
-    return SimulatedCluster()
+def cluster() -> DistantCluster:
+    return DistantCluster()
 
 
 @pytest.fixture
@@ -59,21 +59,21 @@ def one_input_line() -> Iterator[None]:
     os.close(saved)
 
 
-def with_silent_controllers(cluster: SimulatedCluster) -> Any:
+def with_silent_controllers(cluster: DistantCluster) -> Any:
     """Return a `--live-log` target whose controllers accept connections but never respond."""
     controllers = tuple(Address(HOST, port) for port in (101, 102, 103))
     cluster.held |= {(each.port, ApiKey.API_VERSIONS) for each in controllers}
     return replace(cluster.target, live_log=True, bootstrap_controllers=controllers)
 
 
-def produce(cluster: SimulatedCluster) -> Any:
+def produce(cluster: DistantCluster) -> Any:
     lines = TextLineParser(None, None, (), 0)
     return produce_lines(cluster.target, "orders", lines, largest_record=1_000, as_json=True)
 
 
 @pytest.mark.parametrize("factor", [3, 4])
 def test_status_takes_five_round_trips_including_the_check_of_missing_internal_topics(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], factor: int
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], factor: int
 ) -> None:
     configs = [{"name": "offsets.topic.replication.factor", "value": str(factor), "config_source": 4}]
     cluster.overrides[1, ApiKey.DESCRIBE_CONFIGS] = {
@@ -85,7 +85,7 @@ def test_status_takes_five_round_trips_including_the_check_of_missing_internal_t
 
 
 def test_topic_list_takes_five_round_trips(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     result = cluster.run(list_topics(cluster.target, TopicListOptions(as_json=True)), monkeypatch)
     topics = json.loads(capfd.readouterr().out)["topics"]
@@ -109,7 +109,7 @@ def test_topic_list_takes_five_round_trips(
     ("name", "users", "leaders"), [("audit", [], 1), ("orders", [GROUP], 3)], ids=["unused", "consumed"]
 )
 def test_topic_describe_takes_seven_round_trips_including_the_consumer_group_lookup(
-    cluster: SimulatedCluster,
+    cluster: DistantCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],
     name: str,
@@ -138,7 +138,7 @@ def test_topic_describe_takes_seven_round_trips_including_the_consumer_group_loo
 
 
 def test_topic_describe_takes_eight_round_trips_if_there_are_many_consumer_groups(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr("ktui.adapters.topic_users.groups._MAX_GROUPS_READ_WHOLE", 0)
     result = cluster.run(describe_topics(cluster.target, ["orders"], as_json=True), monkeypatch)
@@ -148,7 +148,7 @@ def test_topic_describe_takes_eight_round_trips_if_there_are_many_consumer_group
 
 @pytest.mark.usefixtures("one_input_line")
 def test_produce_takes_seven_round_trips(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     result = cluster.run(produce(cluster), monkeypatch)
     assert json.loads(capfd.readouterr().out)["records"] == 1
@@ -166,7 +166,7 @@ def test_produce_takes_seven_round_trips(
 @pytest.mark.usefixtures("one_input_line")
 @pytest.mark.parametrize("partitions", [3, 12])
 def test_detecting_the_partitioner_takes_at_most_three_more_round_trips(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, partitions: int
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, partitions: int
 ) -> None:
     cluster.topics["orders"] = BROKERS * (partitions // 3)
     work = produce_lines(cluster.target, "orders", TextLineParser(b"key"), largest_record=1_000, as_json=True)
@@ -177,7 +177,7 @@ def test_detecting_the_partitioner_takes_at_most_three_more_round_trips(
 
 @pytest.mark.usefixtures("one_input_line")
 def test_refused_produce_requests_no_producer_id(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     target = replace(cluster.target, is_read_only=True)
     lines = TextLineParser(None, None, (), 0)
@@ -187,7 +187,7 @@ def test_refused_produce_requests_no_producer_id(
 
 
 def test_group_list_with_lag_takes_eight_round_trips(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     result = cluster.run(list_groups(cluster.target, with_lag=True, as_json=True), monkeypatch)
     (group,) = json.loads(capfd.readouterr().out)["groups"]
@@ -206,7 +206,7 @@ def test_group_list_with_lag_takes_eight_round_trips(
 
 
 def test_group_list_reads_all_batches_of_a_coordinator_in_one_round_trip(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     names = [GROUP, *map(str, range(200))]
     groups = [{"group_id": name, "protocol_type": "consumer", "group_type": "classic"} for name in names]
@@ -216,7 +216,7 @@ def test_group_list_reads_all_batches_of_a_coordinator_in_one_round_trip(
 
 
 def test_group_describe_takes_seven_round_trips_and_reads_commits_then_ends_then_records(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster.topics[OFFSETS_TOPIC] = (3,)
     result = cluster.run(describe_groups(cluster.target, [GROUP], over_s=None, as_json=False), monkeypatch)
@@ -245,7 +245,7 @@ def test_group_describe_takes_seven_round_trips_and_reads_commits_then_ends_then
 
 
 def test_group_describe_does_not_wait_for_a_wrongly_presumed_coordinator(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     cluster.topics[OFFSETS_TOPIC] = (1,)
     cluster.overrides[1, ApiKey.OFFSET_FETCH] = {"groups": [{"group_id": GROUP, "error_code": 16}]}
@@ -256,7 +256,7 @@ def test_group_describe_does_not_wait_for_a_wrongly_presumed_coordinator(
 
 @pytest.mark.parametrize("committed", [1, RECORDS], ids=["lagging", "caught-up"])
 def test_unanswered_early_fetch_hides_no_lag_and_is_awaited_only_if_there_is_some(
-    cluster: SimulatedCluster,
+    cluster: DistantCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],
     committed: int,
@@ -271,7 +271,7 @@ def test_unanswered_early_fetch_hides_no_lag_and_is_awaited_only_if_there_is_som
 
 @pytest.mark.parametrize(("name", "round_trips"), [("refunds", 9), ("refunds.eu", 10)])
 def test_topic_create_takes_nine_round_trips_and_one_more_if_the_name_can_collide(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, name: str, round_trips: int
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, name: str, round_trips: int
 ) -> None:
     result = cluster.run(change_cluster(cluster.target, CreateTopic(name, 1, 3)), monkeypatch)
     assert (result, cluster.connections, name in cluster.topics) == ((0, round_trips), 3, True)
@@ -285,7 +285,7 @@ def test_topic_create_takes_nine_round_trips_and_one_more_if_the_name_can_collid
 
 @pytest.mark.parametrize(("factor", "round_trips"), [(1, 9), (3, 10)])
 def test_topic_create_checks_as_many_brokers_for_cordons_as_the_default_replication_factor_needs(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, factor: int, round_trips: int
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, factor: int, round_trips: int
 ) -> None:
     configs = [{"name": "default.replication.factor", "value": str(factor), "config_source": 4}]
     cluster.overrides[1, ApiKey.DESCRIBE_CONFIGS] = {
@@ -296,7 +296,7 @@ def test_topic_create_checks_as_many_brokers_for_cordons_as_the_default_replicat
 
 
 def test_topic_is_also_described_on_a_broker_that_has_just_joined(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def count_views() -> int:
         async with open_cluster(cluster.target, for_change=True, scope=CHANGE) as opened:
@@ -308,7 +308,7 @@ def test_topic_is_also_described_on_a_broker_that_has_just_joined(
 
 
 def test_tail_of_the_last_five_records_takes_five_round_trips(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     spec = TailSpec("audit", LastRecords(5), follows=False)
     result = cluster.run(tail_topic(cluster.target, spec, as_json=True), monkeypatch)
@@ -318,7 +318,7 @@ def test_tail_of_the_last_five_records_takes_five_round_trips(
 
 
 def test_console_loads_its_topics_in_six_round_trips_with_sasl(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     target = replace(cluster.target, security=parse_security(SASL_PLAIN, "client.properties"))
 
@@ -339,7 +339,7 @@ def test_console_loads_its_topics_in_six_round_trips_with_sasl(
 
 
 def test_console_polls_topics_and_brokers_on_separate_connections(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def poll_for_a_while() -> None:
         async with open_cluster(cluster.target, with_timeline=False, with_log_dirs=True):
@@ -360,7 +360,7 @@ def test_console_polls_topics_and_brokers_on_separate_connections(
 def test_topic_describe_still_prints_offsets_and_configs_when_one_request_gets_no_response(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], api: ApiKey, round_trip_s: float
 ) -> None:
-    cluster = SimulatedCluster(round_trip_s, held={(1, api), (2, api)})
+    cluster = DistantCluster(round_trip_s, held={(1, api), (2, api)})
     cluster.run(describe_topics(cluster.target, ["orders"], as_json=True), monkeypatch)
     (topic,) = json.loads(capfd.readouterr().out)["topics"]
     assert [partition["latest"] for partition in topic["partitions"]] == [RECORDS] * 3
@@ -371,7 +371,7 @@ def test_topic_describe_still_prints_offsets_and_configs_when_one_request_gets_n
 def test_status_finds_a_duplicate_address_while_that_brokers_disk_hangs(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], live_log: bool
 ) -> None:
-    cluster = SimulatedCluster(0.02, held={(1, ApiKey.DESCRIBE_LOG_DIRS)})
+    cluster = DistantCluster(0.02, held={(1, ApiKey.DESCRIBE_LOG_DIRS)})
     ports = {1: 1, 2: 1, 3: 3}
     brokers = [{"node_id": each, "broker_id": each, "host": HOST, "port": ports[each]} for each in ports]
     for api in (ApiKey.METADATA, ApiKey.DESCRIBE_CLUSTER):
@@ -388,7 +388,7 @@ def test_status_finds_a_duplicate_address_while_that_brokers_disk_hangs(
 def test_hung_disks_get_one_request_each_and_do_not_hide_a_new_topics_configs_from_the_console(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    cluster = SimulatedCluster(0.02, held={(broker, ApiKey.DESCRIBE_LOG_DIRS) for broker in BROKERS})
+    cluster = DistantCluster(0.02, held={(broker, ApiKey.DESCRIBE_LOG_DIRS) for broker in BROKERS})
 
     async def watch() -> ClusterSnapshot:
         async with open_cluster(cluster.target, with_log_dirs=True, with_settings=True) as opened:
@@ -405,7 +405,7 @@ def test_hung_disks_get_one_request_each_and_do_not_hide_a_new_topics_configs_fr
 @pytest.mark.usefixtures("one_input_line")
 @pytest.mark.parametrize("command", ["describe", "produce"])
 def test_broker_with_the_wrong_cluster_id_is_asked_only_for_api_versions_and_metadata(
-    cluster: SimulatedCluster,
+    cluster: DistantCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],
     command: str,
@@ -423,7 +423,7 @@ def test_broker_with_the_wrong_cluster_id_is_asked_only_for_api_versions_and_met
 
 
 def test_status_with_live_log_polls_the_brokers_if_the_controllers_never_respond(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     target = with_silent_controllers(cluster)
     code, round_trips = cluster.run(_run_status(target, as_json=True, limit=None, watch_s=None), monkeypatch)

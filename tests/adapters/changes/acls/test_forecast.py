@@ -13,7 +13,10 @@ from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError
-from tests.support.clusters.acl_cluster import CALLER, AclCluster
+from tests.support.clusters.simulated.acls import CALLER
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.presets import secured_cluster
+from tests.support.clusters.simulated.transactions import CoordinatorState
 
 CUT_OFF = "cut-off-clients"
 OPEN = "open-access"
@@ -43,8 +46,8 @@ def delete(*texts: str) -> DeleteAcls:
 
 
 @pytest.fixture
-def cluster() -> AclCluster:
-    cluster = AclCluster()
+def cluster() -> SimulatedCluster:
+    cluster = secured_cluster()
     cluster.allow_everyone = True
     cluster.create("orders")[0].append_at(1000)
     cluster.create("empty")
@@ -95,8 +98,8 @@ async def test_first_or_last_acl_of_an_open_cluster_is_a_harm_if_the_resource_is
     cluster, harms, existing, change, expected
 ) -> None:
     cluster.groups = {"billing": {}, "idle": {}}
-    cluster.active_groups = {"billing"}
-    cluster.transactional_ids = ["payments-1"]
+    cluster.join("billing")
+    cluster.transactions["payments-1"] = CoordinatorState(1, "Empty")
     assert await harms(existing, change) == expected
 
 
@@ -169,7 +172,7 @@ async def test_super_user_is_not_locked_out_of_a_closed_cluster(cluster, harms) 
 
 
 async def test_brokers_on_a_plaintext_listener_need_the_anonymous_principal(cluster, harms) -> None:
-    cluster.inter_broker_protocol = "PLAINTEXT"
+    cluster.properties["security.inter.broker.protocol"] = "PLAINTEXT"
     assert await harms([], create(ADMIN, BROKER)) == [BROKERS, CUT_OFF]
     assert await harms([], create(ADMIN, "ANONYMOUS ClusterAction Cluster")) == [CUT_OFF]
 

@@ -17,10 +17,12 @@ from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import MIN_ISR
 from ktui.adapters.common.errors import GuardError, NoResponseError
 from ktui.tui.cli.changes.run_change import execute_change
-from tests.support.clusters.config_cluster import DAY_MS, ConfigCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.configs import DAY_MS
 
 ORDERS = ConfigOwner.topic("orders")
 ALL = ConfigOwner.all_brokers()
@@ -31,7 +33,7 @@ def days(count: float) -> str:
     return str(int(count * DAY_MS))
 
 
-def fill(cluster: ConfigCluster, name: str, *ages: float, partitions: int = 1) -> None:
+def fill(cluster: SimulatedCluster, name: str, *ages: float, partitions: int = 1) -> None:
     """Create a topic that has ten records of each age, in days, in every partition."""
     for log in cluster.create(name, partitions):
         for age in ages:
@@ -39,8 +41,14 @@ def fill(cluster: ConfigCluster, name: str, *ages: float, partitions: int = 1) -
 
 
 @pytest.fixture
-def cluster() -> ConfigCluster:
-    cluster = ConfigCluster()
+def cluster() -> SimulatedCluster:
+    cluster = SimulatedCluster()
+    cluster.record_bytes = 1000
+    cluster.properties |= {
+        "advertised.listeners": "INTERNAL://a:9092,EXTERNAL://a:9093",
+        "listeners": "INTERNAL://:9092,EXTERNAL://:9093",
+        "ssl.keystore.location": "/etc/kafka/keystore",
+    }
     fill(cluster, "orders", 9, 5, 2)
     return cluster
 
@@ -127,7 +135,7 @@ async def test_young_keys_that_only_a_size_limit_will_expire_get_a_warning(clust
 
 async def test_young_keys_that_a_broker_default_starts_to_expire_get_a_warning(cluster, executor):
     fill(cluster, "orders", 0)
-    for configs in cluster.static.values():
+    for configs in (cluster.own_properties[broker] for broker in cluster.brokers):
         configs["log.cleanup.policy"] = "compact"
     plan = await executor.plan(AlterConfig(ALL, {"log.cleanup.policy": "delete"}))
     assert plan.harms == ()
@@ -187,7 +195,8 @@ async def test_size_limit_that_cannot_be_compared_harms_only_a_topic_with_record
     cluster, harms, ages, fault
 ):
     fill(cluster, "orders", *ages)
-    cluster.may_read_sizes = fault != "denied"
+    if fault == "denied":
+        cluster.reject(ApiKey.DESCRIBE_LOG_DIRS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
     cluster.configs["orders"] = {"remote.storage.enable": str(fault == "tiered")}
     text = await harms(ORDERS, {"retention.bytes": "1000000"})
     assert ("may permanently delete" in text) is bool(ages)
@@ -195,7 +204,7 @@ async def test_size_limit_that_cannot_be_compared_harms_only_a_topic_with_record
 
 
 async def test_shorter_time_is_measured_without_the_permission_to_read_sizes(cluster, harms):
-    cluster.may_read_sizes = False
+    cluster.reject(ApiKey.DESCRIBE_LOG_DIRS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
     assert await harms(ORDERS, {"retention.ms": days(6)}) == ""
     assert "deletes 10 records that" in await harms(ORDERS, {"retention.ms": days(3)})
 
@@ -208,7 +217,7 @@ async def test_offline_partition_makes_only_a_lower_retention_a_harm(cluster, ha
 
 async def test_deleted_override_is_measured_against_the_lowest_default_of_any_broker(cluster, harms):
     cluster.configs["orders"] = {"retention.ms": days(6)}
-    cluster.static[3]["log.retention.ms"] = days(3)
+    cluster.own_properties[3]["log.retention.ms"] = days(3)
     assert "deletes 10 records" in await harms(ORDERS, deletes=("retention.ms",))
 
 
@@ -233,18 +242,18 @@ async def test_broker_default_harms_only_the_topics_that_inherit_it(cluster, har
 
 async def test_longer_default_still_harms_the_replicas_of_a_broker_that_kept_more(cluster, harms):
     assert await harms(ALL, {"log.retention.ms": days(8)}) == ""
-    cluster.static[3]["log.retention.ms"] = "-1"
+    cluster.own_properties[3]["log.retention.ms"] = "-1"
     assert "deletes 10 records" in await harms(ALL, {"log.retention.ms": days(8)})
 
 
 async def test_deleted_broker_default_is_measured_against_its_fallback(cluster, harms):
-    cluster.dynamic[""]["log.retention.ms"] = days(30)
+    cluster.broker_configs[""]["log.retention.ms"] = days(30)
     assert "deletes 10 records" in await harms(ALL, deletes=("log.retention.ms",))
 
 
 async def test_default_that_every_broker_overrides_harms_nothing(cluster, harms):
     for broker in "123":
-        cluster.dynamic[broker]["log.retention.ms"] = days(7)
+        cluster.broker_configs[broker]["log.retention.ms"] = days(7)
     assert await harms(ALL, {"log.retention.ms": days(1)}) == ""
 
 
@@ -271,7 +280,8 @@ async def test_default_is_counted_in_a_bounded_number_of_partitions_and_in_prote
 @pytest.mark.parametrize("may_read_sizes", [True, False])
 async def test_topics_that_acls_hide_make_only_a_lower_default_a_harm(cluster, harms, may_read_sizes):
     cluster.hidden = {"orders"}
-    cluster.may_read_sizes = may_read_sizes
+    if not may_read_sizes:
+        cluster.reject(ApiKey.DESCRIBE_LOG_DIRS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
     assert "ACLs may hide" in await harms(ALL, {"log.retention.ms": days(1)})
     assert await harms(ALL, {"log.retention.ms": days(8)}) == ""
 
@@ -290,13 +300,13 @@ async def test_topics_that_acls_hide_make_only_a_lower_default_a_harm(cluster, h
 async def test_min_isr_is_a_harm_only_if_it_stops_writes_that_work_now(
     cluster, harms, owner, isr, old, new, stops
 ):
-    cluster.isr["orders"] = isr
-    cluster.dynamic[""][MIN_ISR] = str(old)
+    cluster.edit("orders", isr=isr)
+    cluster.broker_configs[""][MIN_ISR] = str(old)
     assert ("orders-0 will reject" in await harms(owner, {MIN_ISR: str(new)})) is stops
 
 
 async def test_override_shields_a_topic_from_the_default_min_isr(cluster, harms):
-    cluster.isr["orders"] = (1,)
+    cluster.edit("orders", isr=(1,))
     cluster.configs["orders"] = {MIN_ISR: "1"}
     assert await harms(ALL, {MIN_ISR: "2"}) == ""
 
@@ -307,7 +317,7 @@ async def test_override_shields_a_topic_from_the_default_min_isr(cluster, harms)
 @pytest.mark.parametrize("owner", [ORDERS, ALL])
 async def test_unclean_elections_harm_only_offline_partitions(cluster, harms, owner, leader, value, is_harm):
     cluster.topics["orders"][0].leader = leader
-    cluster.isr["orders"] = (1,)
+    cluster.edit("orders", isr=(1,))
     assert ("Offline now: orders-0" in await harms(owner, {UNCLEAN: value})) is is_harm
 
 
@@ -398,10 +408,10 @@ async def test_unknown_name_passes_if_it_is_deleted_or_no_list_is_readable(clust
 async def test_deleted_broker_default_is_measured_against_the_fallback_of_every_broker(
     cluster, harms, has_override, fallback, is_harm
 ):
-    cluster.dynamic[""]["log.retention.ms"] = days(8)
-    (cluster.dynamic["1"] if has_override else cluster.static[1])["log.retention.ms"] = "-1"
-    cluster.static[2]["log.retention.ms"] = days(20)
-    cluster.static[3]["log.retention.ms"] = days(fallback)
+    cluster.broker_configs[""]["log.retention.ms"] = days(8)
+    (cluster.broker_configs["1"] if has_override else cluster.own_properties[1])["log.retention.ms"] = "-1"
+    cluster.own_properties[2]["log.retention.ms"] = days(20)
+    cluster.own_properties[3]["log.retention.ms"] = days(fallback)
     text = await harms(ALL, deletes=("log.retention.ms",))
     assert "deletes 10 records" in text if is_harm else text == ""
 
@@ -432,7 +442,7 @@ async def test_unknown_fallback_of_a_deleted_default_harms_only_topics_with_reco
     cluster, harms, ages, is_harm
 ):
     fill(cluster, "orders", *ages)
-    cluster.dynamic[""]["log.retention.ms"] = days(30)
+    cluster.broker_configs[""]["log.retention.ms"] = days(30)
     cluster.silent_configs = {1, 2, 3}
     assert ("may permanently delete" in await harms(ALL, deletes=("log.retention.ms",))) is is_harm
 
@@ -450,8 +460,8 @@ async def test_unknown_fallback_of_a_deleted_default_harms_only_topics_with_reco
 @pytest.mark.parametrize("name", ["payments", "unprotected"])
 async def test_protected_topic_refuses_every_kind_of_inherited_harm(cluster, executor, name, ages, sets):
     fill(cluster, name, *ages)
-    cluster.isr[name] = (1,)
-    cluster.may_read_sizes = False
+    cluster.edit(name, isr=(1,))
+    cluster.reject(ApiKey.DESCRIBE_LOG_DIRS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
     plan = await executor.plan(AlterConfig(ALL, sets))
     assert plan.harms
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED] * (name == "payments")

@@ -8,8 +8,8 @@ from typing import Final
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.destructive.scenario import BACKUPS, GROUP, Fault, append
-from tests.support.clusters.log_cluster import NOW_MS, FakePartition
-from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import NOW_MS, SimulatedPartition
 
 LATE: Final = 999
 """The record that another producer writes."""
@@ -23,11 +23,11 @@ def produce(topic: str = "orders", partition: int = 0) -> Fault:
     return lambda cluster: append(cluster.topics[topic][partition], [LATE])
 
 
-def produce_unreplicated(cluster: WiredCluster) -> None:
+def produce_unreplicated(cluster: SimulatedCluster) -> None:
     cluster.topics["orders"][0].unreplicated.append(b"%d" % LATE)
 
 
-def begin_transaction(cluster: WiredCluster) -> None:
+def begin_transaction(cluster: SimulatedCluster) -> None:
     cluster.topics["orders"][0].begin_transaction(value=b"%d" % LATE)
 
 
@@ -40,8 +40,8 @@ def create(topic: str, *partitions: Iterable[int]) -> Fault:
     return lambda cluster: list(map(append, cluster.create(topic, len(partitions)), partitions))
 
 
-def add_partition(cluster: WiredCluster) -> None:
-    cluster.topics["orders"].append(log := FakePartition())
+def add_partition(cluster: SimulatedCluster) -> None:
+    cluster.topics["orders"].append(log := SimulatedPartition())
     append(log, [LATE])
 
 
@@ -49,22 +49,22 @@ def expire_before(offset: int) -> Fault:
     return lambda cluster: setattr(cluster.topics["orders"][0], "log_start", offset)
 
 
-def compact_middle_batch(cluster: WiredCluster) -> None:
+def compact_middle_batch(cluster: SimulatedCluster) -> None:
     cluster.configs["orders"]["cleanup.policy"] = "compact"
     del cluster.topics["orders"][0].batches[1]
 
 
-def lose_middle_batch(cluster: WiredCluster) -> None:
+def lose_middle_batch(cluster: SimulatedCluster) -> None:
     del cluster.topics["orders"][0].batches[1]
 
 
-def withhold_last_batch(cluster: WiredCluster) -> None:
+def withhold_last_batch(cluster: SimulatedCluster) -> None:
     """Keep the records, but never return them."""
     batches = cluster.topics["orders"][0].batches
     batches[-1] = batches[-1]._replace(data=b"")
 
 
-def elect_unclean(cluster: WiredCluster) -> None:
+def elect_unclean(cluster: SimulatedCluster) -> None:
     """Elect a replica that has only the first batch, and write three newer records to it."""
     cluster.move_leaders()
     log = cluster.topics["orders"][0]
@@ -72,7 +72,7 @@ def elect_unclean(cluster: WiredCluster) -> None:
     log.append([(b"key", b"%d" % LATE)] * 3, timestamp=NOW_MS + 1_000)
 
 
-def rewrite_to_same_end(cluster: WiredCluster) -> None:
+def rewrite_to_same_end(cluster: SimulatedCluster) -> None:
     elect_unclean(cluster)
     log = cluster.topics["orders"][0]
     append(log, [LATE] * 3)
@@ -80,11 +80,11 @@ def rewrite_to_same_end(cluster: WiredCluster) -> None:
     log.batches[-1] = log.batches[-1]._replace(data=data[:12] + log.leader_epoch.to_bytes(4) + data[16:])
 
 
-def move_leaders(cluster: WiredCluster) -> None:
+def move_leaders(cluster: SimulatedCluster) -> None:
     cluster.move_leaders()
 
 
-def take_offline(cluster: WiredCluster) -> None:
+def take_offline(cluster: SimulatedCluster) -> None:
     cluster.topics["orders"][0].leader = -1
 
 
@@ -113,15 +113,15 @@ def deny_reads(topic: str) -> Fault:
 
 
 def lose_request(api: ApiKey) -> Fault:
-    return lambda cluster: cluster.lost_requests.append(api)
+    return lambda cluster: cluster.drop_next(api)
 
 
 def lose_response(api: ApiKey) -> Fault:
-    return lambda cluster: cluster.lost_responses.append(api)
+    return lambda cluster: cluster.drop_next_response(api)
 
 
 def flip_bit(*, batch: int, byte: int, mask: int = 1, topic: str = "orders") -> Fault:
-    def flip(cluster: WiredCluster) -> None:
+    def flip(cluster: SimulatedCluster) -> None:
         batches = cluster.topics[topic][0].batches
         data = bytearray(batches[batch].data)
         data[byte] ^= mask
@@ -130,7 +130,7 @@ def flip_bit(*, batch: int, byte: int, mask: int = 1, topic: str = "orders") -> 
     return flip
 
 
-def damage_backup(cluster: WiredCluster) -> None:
+def damage_backup(cluster: SimulatedCluster) -> None:
     """Write to the unfinished file, far enough that the rest of the backup does not overwrite all of it."""
     (path,) = BACKUPS.iterdir()
     path.write_bytes(b"damage" * 1_000)
@@ -140,23 +140,23 @@ def commit(offset: int) -> Fault:
     return lambda cluster: cluster.groups[GROUP].update({("orders", 0): offset})
 
 
-def join_group(cluster: WiredCluster) -> None:
-    cluster.active_groups.add(GROUP)
+def join_group(cluster: SimulatedCluster) -> None:
+    cluster.join(GROUP)
 
 
-def restart_coordinator(cluster: WiredCluster) -> None:
+def restart_coordinator(cluster: SimulatedCluster) -> None:
     """Leave `__consumer_offsets` with a leader whose coordinator has not taken over."""
     cluster.create("__consumer_offsets")
-    cluster.coordinator = 0
+    cluster.owners = {}
 
 
 def coordinate_on(broker: int) -> Fault:
-    return lambda cluster: setattr(cluster, "coordinator", broker)
+    return lambda cluster: vars(cluster).update(coordinator=broker, owners=None)
 
 
-def throttle_deletion(cluster: WiredCluster) -> None:
-    cluster.deletion_errors.append(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+def throttle_deletion(cluster: SimulatedCluster) -> None:
+    cluster.reject_next(ApiKey.DELETE_TOPICS, ErrorCode.THROTTLING_QUOTA_EXCEEDED)
 
 
-def move_controller(cluster: WiredCluster) -> None:
-    cluster.deletion_errors.append(ErrorCode.NOT_CONTROLLER)
+def move_controller(cluster: SimulatedCluster) -> None:
+    cluster.reject_next(ApiKey.DELETE_TOPICS, ErrorCode.NOT_CONTROLLER)

@@ -19,8 +19,8 @@ from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import AdapterError, GuardError, RequestError
-from tests.support.clusters.log_cluster import FakePartition
-from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import SimulatedPartition
 
 ORDERS: Final = (range(9), range(100, 109))
 AUDIT: Final = (range(200, 209),)
@@ -35,7 +35,7 @@ BACKUPS: Final = Path("backups")
 UNREADABLE: Final = ()
 """The partitions of a backup that cannot be decompressed."""
 
-Fault = Callable[[WiredCluster], object]
+Fault = Callable[[SimulatedCluster], object]
 Trigger = Callable[["Scenario"], bool]
 
 
@@ -47,7 +47,7 @@ class Scenario:
         self.is_planned = False
         self.requests: list[int] = []
         """The API keys of the requests since planning, including the one that is about to be served."""
-        self.cluster = WiredCluster()
+        self.cluster = SimulatedCluster()
         self.cluster.before_request = self._before_request
         self.cluster.groups[GROUP] = dict(COMMITTED)
         for name, partitions in TOPICS.items():
@@ -94,7 +94,7 @@ class Scenario:
             self.pending.pop(trigger)(self.cluster)
 
 
-def append(log: FakePartition, numbers: Iterable[int]) -> None:
+def append(log: SimulatedPartition, numbers: Iterable[int]) -> None:
     records = [(b"key", b"%d" % number) for number in numbers]
     for start in range(0, len(records), 3):
         log.append(records[start : start + 3])

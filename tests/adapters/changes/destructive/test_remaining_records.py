@@ -47,7 +47,7 @@ from tests.adapters.changes.destructive.scenario import (
     backed_up,
     before,
 )
-from tests.support.clusters.log_cluster import NOW_MS
+from tests.support.clusters.simulated.partition import NOW_MS
 from tests.support.virtual_time import run_virtual
 
 Records = Mapping[str, Sequence[Iterable[int]] | None]

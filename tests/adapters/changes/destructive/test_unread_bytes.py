@@ -13,17 +13,21 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.destructive import faults, scenario
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
-from tests.support.clusters.segment_cluster import SegmentCluster
-from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.clusters.simulated.segments import SegmentCluster
 from tests.support.virtual_time import run_virtual
 
 
-class SizedCluster(WiredCluster, SegmentCluster):
+class SizedCluster(SegmentCluster):
     """Brokers that report the size of the segments of `audit`."""
 
     overhead = 0
     size_error = 0
     after_read = None
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.brokers.add(3)
+        self.leader = None
 
     async def respond(self, broker, api, request, timeout_s):
         if api != ApiKey.DESCRIBE_LOG_DIRS:
@@ -59,7 +63,7 @@ def enlarge_first_batch(log) -> None:
 )
 def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(scenario, "WiredCluster", SizedCluster)
+    monkeypatch.setattr(scenario, "SimulatedCluster", SizedCluster)
     run = scenario.Scenario({})
     cluster = run.cluster
     (log,) = run.cluster.topics["audit"]
@@ -94,7 +98,7 @@ def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypa
 @pytest.mark.parametrize("case", ["same size", "denied", "larger and trimmed", "smaller", "size of zero"])
 def test_empty_end_of_a_compacted_log_needs_a_matching_size(case: str, tmp_path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(scenario, "WiredCluster", SizedCluster)
+    monkeypatch.setattr(scenario, "SimulatedCluster", SizedCluster)
     monkeypatch.setattr(unread_bytes, "infer_release", lambda _: "4.4")
     run = scenario.Scenario({})
     cluster = run.cluster

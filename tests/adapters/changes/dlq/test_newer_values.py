@@ -11,15 +11,15 @@ from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.dlq.dead_letter import SENT_BACK_HEADER
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
-from tests.support.clusters.admin_cluster import AdminCluster
-from tests.support.clusters.log_cluster import NOW_MS, StoredBatch
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import NOW_MS, StoredBatch
 
 PHRASE = "dlq and replace newer values"
 
 
 class Stage:
     def __init__(self, paths) -> None:
-        self.cluster = AdminCluster()
+        self.cluster = SimulatedCluster()
         (self.table,) = self.cluster.create("accounts")
         (self.dlq,) = self.cluster.create("dlq")
         self.cluster.configs["accounts"] = {"cleanup.policy": "compact"}

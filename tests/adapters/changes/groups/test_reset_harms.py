@@ -24,7 +24,7 @@ from ktui.adapters.groups.history.model import Generation, GroupLog
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.groups import changing
 from tests.adapters.changes.groups.sample_commits import NOW
-from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 ORDERS = ("orders", 0)
 EARLIEST = ResetOffsets("job", ResetTarget.EARLIEST)
@@ -32,8 +32,8 @@ HOUR_MS = 3_600_000
 
 
 @pytest.fixture
-def cluster() -> AdminCluster:
-    cluster = AdminCluster()
+def cluster() -> SimulatedCluster:
+    cluster = SimulatedCluster()
     cluster.create("orders")[0].append_at(*[1_000] * 100)
     cluster.groups = {"job": {ORDERS: 40}, "done": {ORDERS: 100}, "other": {ORDERS: 10}}
     return cluster
@@ -146,7 +146,7 @@ def reset_all(cluster, executor, monkeypatch):
     )
 
 
-def offsets(cluster: AdminCluster) -> list[int]:
+def offsets(cluster: SimulatedCluster) -> list[int]:
     return [cluster.groups[group][ORDERS] for group in ("done", "job", "other")]
 
 

@@ -12,7 +12,7 @@ from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import NoResponseError, RequestError
 from tests.adapters.changes.operations.group_stage import Stage
-from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 BOTH = DeleteGroups((DeleteGroup("billing"), DeleteGroup("audit")))
 
@@ -50,7 +50,7 @@ async def test_groups_that_are_still_listed_do_not_count_as_deleted(stage: Stage
     assert ["still listed" in note for note in outcome.notes] == [True, True]
 
 
-async def delete_all(cluster: AdminCluster, paths) -> ChangeOutcome:
+async def delete_all(cluster: SimulatedCluster, paths) -> ChangeOutcome:
     cluster.create("orders")
     cluster.groups = {name: {("orders", 0): 1} for name in ("a", "b", "c", "d")}
     executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target, paths=paths)
@@ -60,7 +60,7 @@ async def delete_all(cluster: AdminCluster, paths) -> ChangeOutcome:
 
 @pytest.mark.parametrize(("topic", "kept"), [("payments", ["c"]), ("orders", [])])
 async def test_group_is_kept_if_it_gains_a_topic_while_the_others_are_deleted(paths, topic, kept) -> None:
-    cluster = AdminCluster()
+    cluster = SimulatedCluster()
 
     def commit(api: int) -> None:
         if api == ApiKey.DELETE_GROUPS and "a" in cluster.groups:
@@ -76,7 +76,7 @@ async def test_group_is_kept_if_it_gains_a_topic_while_the_others_are_deleted(pa
 async def test_coordinator_that_stops_responding_is_not_awaited_again_for_each_group(paths) -> None:
     unanswered: set[str] = set()
 
-    class HangingCluster(AdminCluster):
+    class HangingCluster(SimulatedCluster):
         async def respond(self, broker, api, request, timeout_s):
             if api == ApiKey.DESCRIBE_GROUPS and "a" not in self.groups:
                 unanswered.update(request.groups)

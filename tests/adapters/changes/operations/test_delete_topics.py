@@ -13,10 +13,11 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
 from ktui.adapters.changes.plan import TopicImpact
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage
-from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 BOTH = DeleteTopics((DeleteTopic("orders"), DeleteTopic("others")))
 
@@ -73,10 +74,10 @@ async def test_plan_names_the_backups_if_there_are_any(stage, tmp_path, has_back
 
 
 async def test_interrupted_wait_for_the_quota_keeps_the_definition_of_a_topic_that_is_deleted(paths) -> None:
-    cluster = AdminCluster()
+    cluster = SimulatedCluster()
     for name in ("first", "second"):
         cluster.create(name)
-    cluster.deletion_errors = [0, ErrorCode.THROTTLING_QUOTA_EXCEEDED]
+    cluster.reject_next(ApiKey.DELETE_TOPICS, 0, ErrorCode.THROTTLING_QUOTA_EXCEEDED)
     executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target, paths=paths)
     plan = await executor.plan(DeleteTopics((DeleteTopic("first"), DeleteTopic("second"))))
     reports = []

@@ -20,11 +20,13 @@ from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.request import ReassignmentRequest
 from ktui.adapters.changes.reassignments.throttle import FOLLOWER_RATE, LEADER_RATE
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.placement.model import Move
 from ktui.tui.cli.partitions import changing
-from tests.support.clusters.placed_cluster import PlacedCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import kraft, partition, topic
 
 GIB = 1 << 30
@@ -33,25 +35,27 @@ UNCLEAN = "unclean.leader.election.enable"
 
 
 @pytest.fixture
-def cluster() -> PlacedCluster:
-    cluster = PlacedCluster()
+def cluster() -> SimulatedCluster:
+    cluster = SimulatedCluster()
+    cluster.record_bytes = 1000
+    cluster.fenced = {9}
     cluster.create("orders")[0].append([(b"key", b"value")])
     place(cluster, (1,), (1,))
     return cluster
 
 
-def place(cluster: PlacedCluster, replicas, isr, *, is_offline: bool = False) -> None:
-    cluster.replicas["orders"] = replicas
-    cluster.isr["orders"] = isr
+def place(cluster: SimulatedCluster, replicas, isr, *, is_offline: bool = False) -> None:
+    cluster.edit("orders", replicas=replicas, isr=isr)
     cluster.topics["orders"][0].leader = -1 if is_offline else isr[0]
 
 
 @pytest.fixture
 def executor(cluster, paths) -> ChangeExecutor:
     def snapshot():
-        is_offline = cluster.topics["orders"][0].leader < 0
-        isr = [] if is_offline else cluster.isr["orders"]
-        return kraft([topic("orders", [partition(0, cluster.replicas["orders"], isr)])])
+        log = cluster.topics["orders"][0]
+        is_offline = log.leader < 0
+        isr = [] if is_offline else log.isr
+        return kraft([topic("orders", [partition(0, log.replicas, isr)])])
 
     return ChangeExecutor(BrokerAdmin(cluster.pool), ConnectionConfig(), paths=paths, snapshot=snapshot)
 
@@ -81,7 +85,8 @@ async def test_more_partitions_harm_only_a_compacted_topic_with_records(
 ):
     cluster.configs["orders"]["cleanup.policy"] = policy
     cluster.topics["orders"][0].log_start = log_start
-    cluster.may_read_configs = may_read
+    if not may_read:
+        cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     assert await kinds(executor, AddPartitions("orders", 2)) == [HarmKind.SPLIT_KEYS] * is_harm
 
 
@@ -133,7 +138,7 @@ async def test_reordering_or_an_unreadable_size_is_no_harm(cluster, executor):
     cluster.record_bytes = 11 * GIB
     place(cluster, (1, 2), (1, 2))
     assert not await kinds(executor, Reassign({ORDERS: (2, 1)}))
-    cluster.may_read_sizes = False
+    cluster.reject(ApiKey.DESCRIBE_LOG_DIRS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
     assert not await kinds(executor, Reassign({ORDERS: (1, 3)}))
 
 
@@ -141,7 +146,7 @@ async def test_reordering_or_an_unreadable_size_is_no_harm(cluster, executor):
 async def test_standing_throttle_counts_only_if_it_covers_the_topic(cluster, executor, listed, is_harm):
     cluster.record_bytes = 11 * GIB
     for broker in ("1", "2"):
-        cluster.dynamic[broker] = {LEADER_RATE: "1000000", FOLLOWER_RATE: "1000000"}
+        cluster.broker_configs[broker] = {LEADER_RATE: "1000000", FOLLOWER_RATE: "1000000"}
     cluster.configs["orders"]["follower.replication.throttled.replicas"] = listed
     assert await kinds(executor, Reassign({ORDERS: (2,)})) == [HarmKind.SATURATE_BROKERS] * is_harm
 
@@ -202,7 +207,7 @@ async def test_cancellation_is_a_harm_if_it_stops_writes_that_work_now(
     cluster, executor, isr, min_isr, is_harm
 ):
     place(cluster, (1, 2, 3), isr)
-    cluster.adding["orders"] = (3,)
+    cluster.moving[ORDERS] = ((3,), ())
     cluster.configs["orders"]["min.insync.replicas"] = str(min_isr)
     assert await kinds(executor, CancelReassignment({"orders": (0,)})) == [HarmKind.STOP_WRITES] * is_harm
 
@@ -214,9 +219,11 @@ async def test_cancelling_a_balance_needs_confirmation_only_if_it_stops_writes(
     cluster, executor, tmp_path, isr, is_running, is_harm
 ):
     place(cluster, (1, 2, 3) if is_running else (1, 3), isr)
-    cluster.adding = {"orders": (3,)} if is_running else {}
+    cluster.moving = {ORDERS: ((3,), ())} if is_running else {}
     cluster.configs["orders"]["min.insync.replicas"] = "2"
-    journal = MoveJournal.create(tmp_path, "fake", [Move(ORDERS, (1, 2), (1, 3), 1)], BatchSettings(None))
+    journal = MoveJournal.create(
+        tmp_path, cluster.cluster_id, [Move(ORDERS, (1, 2), (1, 3), 1)], BatchSettings(None)
+    )
     plan = await executor.plan(CancelBalance(journal))
     assert [harm.kind for harm in plan.harms] == [HarmKind.STOP_WRITES] * is_harm
     assert plan.command.endswith("--cancel --confirm 'cancel balance'" if is_harm else "--cancel")
@@ -236,14 +243,14 @@ async def test_unregistering_is_a_harm_only_for_a_last_eligible_leader(
     cluster, executor, isr, eligible, is_offline, is_harm
 ):
     place(cluster, (1, 8, 9), isr, is_offline=is_offline)
-    cluster.eligible["orders"] = eligible
+    cluster.edit("orders", eligible=eligible)
     plan = await executor.plan(UnregisterBroker(9))
     assert plan.confirmation.expected == ("9 and lose eligible leader" if is_harm else "9")
 
 
 async def test_outage_during_the_review_keeps_the_last_eligible_leader_registered(cluster, executor):
     place(cluster, (1, 9), (1,))
-    cluster.eligible["orders"] = (9,)
+    cluster.edit("orders", eligible=(9,))
     plan = await executor.plan(UnregisterBroker(9))
     place(cluster, (1, 9), (), is_offline=True)
     await assert_outdated(executor, plan)

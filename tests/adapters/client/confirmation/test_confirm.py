@@ -37,14 +37,15 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.live.metadata_notes import MetadataNotes, collecting
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
-from tests.support.clusters.log_cluster import FakePartition
-from tests.support.clusters.wired_cluster import ALIAS, WiredCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import SimulatedPartition
+from tests.support.clusters.simulated.sockets import ALIAS
 from tests.support.virtual_time import run_virtual
 
 
 @pytest.fixture
 def cluster():
-    cluster = WiredCluster()
+    cluster = SimulatedCluster()
     cluster.create("t")
     return cluster
 
@@ -68,21 +69,21 @@ async def check(cluster):
 @pytest.mark.parametrize("seed", range(60))
 def test_description_is_current_through_any_bootstrap_server_while_two_brokers_at_most_are_cut_off(seed, run):
     rng = random.Random(seed)
-    cluster = WiredCluster(rng.choice((2, 3, 5, 9)))
+    cluster = SimulatedCluster(rng.choice((2, 3, 5, 9)))
     if rng.random() < 0.3:
         cluster.versions[ApiKey.METADATA] = VersionRange(4, 9)
     cluster.create("t", 3)
     cluster.move_leaders()
-    cut = rng.sample(cluster.brokers, min(rng.randint(1, 2), len(cluster.brokers) - 1))
+    cut = rng.sample(sorted(cluster.brokers), min(rng.randint(1, 2), len(cluster.brokers) - 1))
     cluster.cut_off(*cut)
     match rng.choice(("nothing", "grow", "recreate", "delete")):
         case "grow":
-            cluster.topics["t"].append(FakePartition())
+            cluster.topics["t"].append(SimulatedPartition())
         case "recreate":
             cluster.create("t")
         case "delete":
             del cluster.topics["t"]
-    port = rng.choice((*cut, rng.choice(cluster.brokers))) + rng.choice((0, ALIAS))
+    port = rng.choice((*cut, rng.choice(sorted(cluster.brokers | cluster.fenced)))) + rng.choice((0, ALIAS))
 
     topic = run(cluster, lambda: cluster.client.describe_topic("t"), port)
 
@@ -101,7 +102,7 @@ def test_stale_broker_gets_no_further_request_even_from_a_sibling_pool(cluster, 
         await KafkaClient(sibling).metadata()
         cluster.cut_off(1)
         assert await check(cluster) == (None, {1})
-        cluster.received.clear()
+        cluster.log.clear()
         await KafkaClient(sibling).metadata()
         await cluster.client.describe_topic("t")
         await BrokerAdmin(cluster.pool).delete(DeleteTopic("t"), timeout_s=5)
@@ -177,7 +178,7 @@ def test_broker_that_learns_of_a_change_half_a_second_late_is_not_stale(cluster,
     ],
 )
 def test_silent_witnesses_cost_one_short_wait(run, brokers, hung, dead, port, verdict, virtual_s):
-    cluster = WiredCluster(brokers)
+    cluster = SimulatedCluster(brokers)
     cluster.create("t")
     cluster.hung = set(hung)
     cluster.unreachable = set(dead)
@@ -222,7 +223,7 @@ def test_missing_topic_gets_a_note_only_without_a_second_broker(cluster, run, de
 def test_broker_that_lists_only_itself_does_not_confirm_a_replicated_topic(cluster, run, ports, result):
     cluster.fence(2, 3)
     cluster.freeze(1)
-    cluster.fenced = frozenset()
+    cluster.brokers = {1, 2, 3}
     cluster.fence(1)
 
     async def work():
@@ -246,7 +247,7 @@ def test_higher_epochs_without_topic_ids_do_not_outrank_a_recreated_topic(cluste
 
 
 def test_witnesses_that_refuse_connections_are_replaced(run):
-    cluster = WiredCluster(6)
+    cluster = SimulatedCluster(6)
     cluster.create("t")
     cluster.cut_off(1)
     cluster.unreachable = {2, 6}
@@ -272,7 +273,7 @@ def test_topic_that_a_witness_does_not_describe_stays_unconfirmed(cluster, run, 
         cluster.freeze(2)
         cluster.topics.clear()
     else:
-        cluster._describe = lambda name: {"name": name, "error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED}
+        cluster.may_describe = lambda name: False
 
     async def work():
         return [(await check(cluster))[0] for _ in range(2)]

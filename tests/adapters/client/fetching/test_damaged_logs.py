@@ -26,8 +26,8 @@ from tests.adapters.client.fetching.whole_log_readers import (
     stream,
     tailed,
 )
-from tests.support.clusters.log_cluster import NOW_MS, FakePartition
-from tests.support.clusters.segment_cluster import SegmentCluster
+from tests.support.clusters.simulated.partition import NOW_MS, SimulatedPartition
+from tests.support.clusters.simulated.segments import SegmentCluster
 from tests.support.virtual_time import run_virtual
 
 BITS = range(61 * 8)
@@ -42,7 +42,7 @@ every_place = pytest.mark.parametrize("base", PLACES.values(), ids=PLACES)
 every_codec = pytest.mark.parametrize("codec", CODECS.values(), ids=CODECS)
 
 
-def filled(codec: int = 0, segments: int = 1) -> tuple[SegmentCluster, FakePartition]:
+def filled(codec: int = 0, segments: int = 1) -> tuple[SegmentCluster, SimulatedPartition]:
     """Write segments of twelve batches, which have an index entry with any codec."""
     cluster = SegmentCluster()
     chance = random.Random(codec)
@@ -54,13 +54,13 @@ def filled(codec: int = 0, segments: int = 1) -> tuple[SegmentCluster, FakeParti
     return cluster, log
 
 
-def flip(cluster: SegmentCluster, log: FakePartition, base: int, bit: int) -> None:
+def flip(cluster: SegmentCluster, log: SimulatedPartition, base: int, bit: int) -> None:
     cluster.rewrite()
     segment, place = cluster.place_of(log, base)
     segment.data[place[bit // 8]] ^= 1 << bit % 8
 
 
-def check(result: Result, log: FakePartition, damaged: range, case: object) -> None:
+def check(result: Result, log: SimulatedPartition, damaged: range, case: object) -> None:
     assert result.records + len(result.gaps) == log.high_watermark, case
     if damaged and damaged.start % END == 0:
         # Without an earlier batch in the segment, a broker may find nothing before the next index entry.
@@ -69,7 +69,7 @@ def check(result: Result, log: FakePartition, damaged: range, case: object) -> N
         assert result.gaps == set(damaged), case
 
 
-async def check_bits(cluster: SegmentCluster, log: FakePartition, base: int, bits, names) -> None:
+async def check_bits(cluster: SegmentCluster, log: SimulatedPartition, base: int, bits, names) -> None:
     for bit in bits:
         flip(cluster, log, base, bit)
         for name in names(bit):

@@ -15,12 +15,13 @@ from ktui.adapters.common.offset_account import OffsetAccount
 from ktui.adapters.records.tail_start import Offset
 from tests.adapters.client.fetching.whole_log_readers import READERS, TOPIC, append, stream, tailed
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
-from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster, StoredBatch
-from tests.support.clusters.segment_cluster import SegmentCluster
+from tests.support.clusters.simulated.partition import NOW_MS, SimulatedPartition, StoredBatch
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
+from tests.support.clusters.simulated.segments import SegmentCluster
 from tests.support.virtual_time import run_virtual
 
 
-def write_history(log: FakePartition, chance: random.Random, steps: int = 30) -> list[str]:
+def write_history(log: SimulatedPartition, chance: random.Random, steps: int = 30) -> list[str]:
     """Write a random mix of formats, transactions and compaction, and return the kind of each offset."""
     kinds: list[str] = []
     for _ in range(steps):
@@ -145,7 +146,7 @@ def test_holes_within_a_segment_need_no_probes(monkeypatch) -> None:
     assert len(cluster.fetches) == 5
 
 
-class CompatibleCluster(LogCluster):
+class CompatibleCluster(TwoBrokerCluster):
     """A server that returns whole objects from their start, and reports neither a log start nor a stable offset."""
 
     def _read(self, broker, name, wanted, request):
@@ -205,7 +206,7 @@ def test_an_empty_probe_is_not_damage(slow_fetch: int, monkeypatch) -> None:
     assert run_virtual(stream(cluster, start=15), monkeypatch) == (10, set())
 
 
-class ColdCluster(LogCluster):
+class ColdCluster(TwoBrokerCluster):
     """A server that overrides fields of its Fetch responses for a while."""
 
     def __init__(self, fields: dict[str, object], cold_s: float) -> None:
@@ -282,7 +283,7 @@ def test_optional_read_of_a_compacted_end_does_not_block_its_connection(
 ) -> None:
     waits = []
 
-    class Recording(LogCluster):
+    class Recording(TwoBrokerCluster):
         def _read(self, broker, name, wanted, request):
             waits.append(request.max_wait)
             return super()._read(broker, name, wanted, request)

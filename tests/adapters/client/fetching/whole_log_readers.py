@@ -17,7 +17,8 @@ from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.reading.start import stream_tail
 from ktui.adapters.records.tail_spec import Delivery, TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
-from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
+from tests.support.clusters.simulated.partition import NOW_MS, SimulatedPartition
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 TOPIC: Final = "orders"
 
@@ -28,7 +29,7 @@ class Result(NamedTuple):
     """The offsets that were reported as corrupt."""
 
 
-def append(log: FakePartition, count: int, padding: bytes = b"x" * 40, **options) -> None:
+def append(log: SimulatedPartition, count: int, padding: bytes = b"x" * 40, **options) -> None:
     """Append a batch whose keys are its offsets."""
     log.append([(b"%d" % (log.high_watermark + n), padding) for n in range(count)], **options)
 
@@ -46,7 +47,7 @@ def _named_offsets(messages) -> set[int]:
     return {offset for first, last in found for offset in range(int(first), int(last or first) + 1)}
 
 
-async def stream(cluster: LogCluster, fetch_bytes: int = 1 << 20, start: int = 0) -> Result:
+async def stream(cluster: TwoBrokerCluster, fetch_bytes: int = 1 << 20, start: int = 0) -> Result:
     reader = PartitionReader(cluster.client, cluster.topic(TOPIC), read_committed=True)
     log = cluster.topics[TOPIC][0]
     records = []
@@ -58,13 +59,13 @@ async def stream(cluster: LogCluster, fetch_bytes: int = 1 << 20, start: int = 0
     return Result(_checked(records), _named_offsets(source.damage.values()))
 
 
-async def tailed(cluster: LogCluster, start=EARLIEST, **options):
+async def tailed(cluster: TwoBrokerCluster, start=EARLIEST, **options):
     async with stream_tail(cluster, TailSpec(TOPIC, start, follows=False, **options)) as (running, chunks):
         records = [record async for chunk in chunks for record in chunk]
     return running.view, records
 
 
-async def tail(cluster: LogCluster, **options) -> Result:
+async def tail(cluster: TwoBrokerCluster, **options) -> Result:
     view, records = await tailed(cluster, **options)
     _checked(records)
     gaps = _named_offsets(view.notes)
@@ -75,7 +76,7 @@ async def tail(cluster: LogCluster, **options) -> Result:
     return Result(view.counts.seen, gaps)
 
 
-async def backed_up(cluster: LogCluster, configs=None) -> BackupResult:
+async def backed_up(cluster: TwoBrokerCluster, configs=None) -> BackupResult:
     """Back the topic up. Without `configs`, DescribeConfigs is denied."""
     described = [error_for_code(ErrorCode.TOPIC_AUTHORIZATION_FAILED) if configs is None else configs]
     with (
@@ -87,7 +88,7 @@ async def backed_up(cluster: LogCluster, configs=None) -> BackupResult:
         return await back_up_topic(cluster.client, topic, options, topic_bytes=None)
 
 
-async def backup(cluster: LogCluster) -> Result:
+async def backup(cluster: TwoBrokerCluster) -> Result:
     result = await backed_up(cluster)
     gaps = {offset for gap in result.trailer.gaps for offset in range(gap.start, gap.end)}
     assert result.is_complete == (not gaps)

@@ -24,7 +24,8 @@ from ktui.adapters.client.time_lookup.results import (
 from ktui.adapters.client.time_lookup.scan import MAX_READS
 from ktui.adapters.client.types import OffsetRange
 from ktui.adapters.common.errors import ConnectionLostError
-from tests.support.clusters.log_cluster import FakePartition, LogCluster
+from tests.support.clusters.simulated.partition import SimulatedPartition
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 KEY = ("orders", 0)
 LARGE = 600_000
@@ -32,22 +33,22 @@ LARGE = 600_000
 
 
 @pytest.fixture(params=["2.8", "3.9"])
-def cluster(request: pytest.FixtureRequest) -> LogCluster:
+def cluster(request: pytest.FixtureRequest) -> TwoBrokerCluster:
     return cluster_of(request.param)
 
 
-def cluster_of(version: str) -> LogCluster:
-    cluster = LogCluster()
+def cluster_of(version: str) -> TwoBrokerCluster:
+    cluster = TwoBrokerCluster()
     if version == "2.8":
         cluster.versions[ApiKey.LIST_OFFSETS] = VersionRange(1, 6)
     return cluster
 
 
-def new_lookup(cluster: LogCluster, *, is_exact: bool = True) -> TimeLookup:
+def new_lookup(cluster: TwoBrokerCluster, *, is_exact: bool = True) -> TimeLookup:
     return TimeLookup.for_topics(cluster.client, [cluster.topic("orders")], is_exact=is_exact)
 
 
-def lookup_without_fetches(cluster: LogCluster) -> TimeLookup:
+def lookup_without_fetches(cluster: TwoBrokerCluster) -> TimeLookup:
     search = partial(cluster.client.search_offsets, leaders=LeaderMap([cluster.topic("orders")]))
     return TimeLookup(search, None, is_exact=False, local_topics={"orders"})
 
@@ -56,7 +57,7 @@ async def find(lookup: TimeLookup, at_ms: int) -> TimeResult:
     return (await lookup.find([KEY], at_ms))[KEY]
 
 
-def purged(cluster: LogCluster) -> FakePartition:
+def purged(cluster: TwoBrokerCluster) -> SimulatedPartition:
     """Create a log whose first segment has been deleted, but is still on the disk."""
     (log,) = cluster.create("orders")
     log.append_at(100, 200)
@@ -66,7 +67,7 @@ def purged(cluster: LogCluster) -> FakePartition:
     return log
 
 
-def fill_randomly(log: FakePartition, rng: random.Random) -> None:
+def fill_randomly(log: SimulatedPartition, rng: random.Random) -> None:
     disorder = rng.choice([0, 0.05, 0.5])
     for number in range(rng.randrange(60)):
         times = [rng.randrange(700) if rng.random() < disorder else 10 * number + n for n in range(3)]
@@ -80,7 +81,7 @@ def fill_randomly(log: FakePartition, rng: random.Random) -> None:
 
 
 @pytest.mark.parametrize("seed", range(4))
-async def test_offset_lookup_by_time_matches_a_full_log_scan(cluster: LogCluster, seed: int) -> None:
+async def test_offset_lookup_by_time_matches_a_full_log_scan(cluster: TwoBrokerCluster, seed: int) -> None:
     rng = random.Random(seed)
     logs = cluster.create("orders", 12)
     for log in logs:
@@ -101,19 +102,19 @@ async def test_offset_lookup_by_time_matches_a_full_log_scan(cluster: LogCluster
 
 
 async def test_lookup_of_a_time_in_a_deleted_segment_returns_the_first_remaining_record(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     purged(cluster)
     assert await find(new_lookup(cluster), 50) == (2, 300)
 
 
-async def test_lookup_by_a_negative_time_returns_the_first_record(cluster: LogCluster) -> None:
+async def test_lookup_by_a_negative_time_returns_the_first_record(cluster: TwoBrokerCluster) -> None:
     purged(cluster)
     assert await find(new_lookup(cluster), -1) == (2, 300)
 
 
 async def test_time_lookup_skips_an_empty_batch_without_scanning_the_whole_log(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     (log,) = cluster.create("orders")
     for number in range(2 * MAX_READS):
@@ -149,7 +150,7 @@ async def test_repeated_time_lookups_in_an_idle_partition_send_one_list_offsets_
 
 
 async def test_lookup_of_a_time_before_the_log_start_is_inconclusive_if_fetching_is_disabled(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     purged(cluster)
     lookup = lookup_without_fetches(cluster)
@@ -182,7 +183,7 @@ async def test_approximate_time_lookup_scans_only_a_limited_number_of_partitions
 
 
 async def test_time_lookup_in_a_large_log_gives_up_if_a_deleted_record_had_a_future_timestamp(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     (log,) = cluster.create("orders")
     log.append_at(10**12)
@@ -194,12 +195,14 @@ async def test_time_lookup_in_a_large_log_gives_up_if_a_deleted_record_had_a_fut
     assert len(cluster.fetches) == MAX_READS
 
 
-async def test_time_lookup_returns_an_error_if_the_records_have_no_timestamps(cluster: LogCluster) -> None:
+async def test_time_lookup_returns_an_error_if_the_records_have_no_timestamps(
+    cluster: TwoBrokerCluster,
+) -> None:
     cluster.create("orders")[0].append_at(-1, -1)
     assert isinstance(await find(new_lookup(cluster), 900), UntimedRecordsError)
 
 
-async def test_time_lookup_finds_no_record_in_an_empty_log(cluster: LogCluster) -> None:
+async def test_time_lookup_finds_no_record_in_an_empty_log(cluster: TwoBrokerCluster) -> None:
     purged(cluster).log_start = 4
     assert await find(new_lookup(cluster), 50) is NoRecord.EMPTY_LOG
     assert not cluster.fetches
@@ -214,7 +217,9 @@ async def test_time_lookup_past_the_last_record_fetches_nothing_from_tiered_stor
     assert not cluster.fetches
 
 
-async def test_time_lookup_fails_only_for_partitions_whose_leader_is_unreachable(cluster: LogCluster) -> None:
+async def test_time_lookup_fails_only_for_partitions_whose_leader_is_unreachable(
+    cluster: TwoBrokerCluster,
+) -> None:
     for leader, log in enumerate(cluster.create("orders", 2), 1):
         log.leader = leader
         log.append_at(100)
@@ -248,7 +253,7 @@ async def test_lookup_by_time_finds_the_remaining_records_if_a_remote_segment_is
 
 
 async def test_time_lookup_continues_from_the_new_log_start_if_records_are_deleted_during_the_scan(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     log = purged(cluster)
     log.append_at(500)
@@ -263,7 +268,7 @@ async def test_time_lookup_continues_from_the_new_log_start_if_records_are_delet
 
 
 async def test_time_lookup_returns_a_throttling_error_if_the_broker_throttles_its_fetches(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
 ) -> None:
     purged(cluster)
     cluster.throttle(60)

@@ -20,7 +20,7 @@ from ktui.adapters.groups.causes.inspector import PartitionInspector, RetentionL
 from ktui.adapters.groups.causes.unread_records import NextRecordResult
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
-from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.clusters.stubs import StubPool
 
 PART = PartitionFacts(TOPIC, 0, committed=10, start=0, end=100, stable=100)
@@ -120,7 +120,7 @@ async def test_status_of_an_open_transaction_is_refreshed_on_a_later_poll(
 
 @pytest.mark.parametrize("aborted", [1, 20])
 async def test_unread_record_behind_many_aborted_transactions_still_counts_as_lag(aborted: int) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create(TOPIC)
     for _ in range(aborted):
         log.begin_transaction(None, bytes(20_000))

@@ -14,11 +14,13 @@ from typing import Any, Final
 import pytest
 
 from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.adapters.records.key_stats.model import KeyStats, Percentiles, SampleLimit, SampleLimits, SkewCause
 from ktui.adapters.records.key_stats.sampler import sample_keys
-from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
+from tests.support.clusters.simulated.partition import NOW_MS, SimulatedPartition
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
 TOPIC: Final = "orders"
@@ -26,12 +28,14 @@ Sample = Callable[..., KeyStats]
 
 
 @pytest.fixture
-def cluster() -> LogCluster:
-    return LogCluster()
+def cluster() -> TwoBrokerCluster:
+    cluster = TwoBrokerCluster()
+    cluster.disable(ApiKey.DESCRIBE_CONFIGS)  # The snapshot has the configs.
+    return cluster
 
 
 @pytest.fixture
-def sample(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch) -> Sample:
+def sample(cluster: TwoBrokerCluster, monkeypatch: pytest.MonkeyPatch) -> Sample:
     """Return a function that samples the topic, `age_s` after the timestamp of offset 0."""
 
     def run(
@@ -45,13 +49,17 @@ def sample(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch) -> Sample:
     return run
 
 
-def fill(log: FakePartition, keys: Iterable[bytes | None], value: bytes = b"v", per_batch: int = 50) -> None:
+def fill(
+    log: SimulatedPartition, keys: Iterable[bytes | None], value: bytes = b"v", per_batch: int = 50
+) -> None:
     records = [(key, value) for key in keys]
     for start in range(0, len(records), per_batch):
         log.append(records[start : start + per_batch])
 
 
-def produce(cluster: LogCluster, keys: Iterable[bytes], partitions: int = 12) -> list[FakePartition]:
+def produce(
+    cluster: TwoBrokerCluster, keys: Iterable[bytes], partitions: int = 12
+) -> list[SimulatedPartition]:
     """Create the topic and write each key to the partition that it hashes to."""
     logs = cluster.create(TOPIC, partitions)
     by_partition = defaultdict(list)
@@ -75,7 +83,7 @@ def numbered(count: int, prefix: bytes = b"k") -> list[bytes]:
 
 
 def test_share_of_a_hot_key_is_estimated_accurately_from_a_small_sample(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     produce(cluster, mixed(6_000, 0.6))
     stats = sample(records=1_000)
@@ -104,7 +112,7 @@ def test_share_of_a_hot_key_is_estimated_accurately_from_a_small_sample(
     ],
 )
 def test_key_sampling_identifies_the_cause_of_skew_from_the_key_distribution(
-    keys: list[bytes], partitions: int, cause: SkewCause | None, cluster: LogCluster, sample: Sample
+    keys: list[bytes], partitions: int, cause: SkewCause | None, cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     produce(cluster, keys, partitions)
     stats = sample()
@@ -118,21 +126,21 @@ def test_key_sampling_identifies_the_cause_of_skew_from_the_key_distribution(
     ids=["null", "many"],
 )
 def test_skew_is_not_blamed_on_a_hot_key_if_a_producer_sends_all_keys_to_one_partition(
-    keys: list[bytes | None], cause: SkewCause, cluster: LogCluster, sample: Sample
+    keys: list[bytes | None], cause: SkewCause, cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC, 4)[2], keys)
     assert sample().cause is cause
 
 
 def test_share_of_a_key_is_not_inflated_by_a_burst_at_the_end_of_the_log(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC)[0], [*numbered(4_500), *[b"burst"] * 500])
     assert sample(records=500).keys[0].share == pytest.approx(0.1, abs=0.02)
 
 
 def test_key_statistics_weight_each_partition_by_its_number_of_records(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     busy, quiet = cluster.create(TOPIC, 2)
     fill(busy, [b"abc"] * 4_850, b"v" * 10)
@@ -150,7 +158,7 @@ def test_key_statistics_weight_each_partition_by_its_number_of_records(
 
 
 def test_share_of_a_key_with_large_records_stays_accurate_when_sampling_hits_the_byte_limit(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     log = cluster.create(TOPIC)[0]
     fill(log, [b"large"] * 1_500, bytes(5_000), per_batch=2)
@@ -162,7 +170,7 @@ def test_share_of_a_key_with_large_records_stays_accurate_when_sampling_hits_the
     assert stats.value_sizes.p95 == 5_000
 
 
-def record_responses(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
+def record_responses(cluster: TwoBrokerCluster, monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
     """Return a list that receives the record set of every Fetch response."""
     respond = cluster.respond
     record_sets = list[bytes]()
@@ -180,7 +188,7 @@ def record_responses(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch) -> li
 @pytest.mark.parametrize("records", [3_000, 600], ids=["all", "part"])
 @pytest.mark.parametrize("per_batch", [5, 40, 170, 1_000])
 def test_key_sampling_fetches_no_batch_twice(
-    per_batch: int, records: int, cluster: LogCluster, sample: Sample, monkeypatch: pytest.MonkeyPatch
+    per_batch: int, records: int, cluster: TwoBrokerCluster, sample: Sample, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     log = cluster.create(TOPIC)[0]
     fill(log, [b"old"] * 2_250 + [b"new"] * 750, bytes(400), per_batch)
@@ -195,7 +203,7 @@ def test_key_sampling_fetches_no_batch_twice(
 
 
 def test_key_found_in_several_partitions_is_listed_once_with_its_total_count(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     for log, count in zip(cluster.create(TOPIC, 2), (10, 30), strict=True):
         fill(log, [b"a"] * count)
@@ -204,7 +212,7 @@ def test_key_found_in_several_partitions_is_listed_once_with_its_total_count(
 
 
 def test_key_statistics_exclude_transaction_markers_and_aborted_records(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     transactional, plain = cluster.create(TOPIC, 2)
     for number in range(20):
@@ -216,7 +224,7 @@ def test_key_statistics_exclude_transaction_markers_and_aborted_records(
 
 
 def test_key_sampling_falls_back_to_old_records_only_if_there_are_no_recent_ones(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC)[0], [b"old"] * 2_000 + [b"new"] * 1_000)
     recent = sample(age_s=3, window_s=1)
@@ -226,13 +234,15 @@ def test_key_sampling_falls_back_to_old_records_only_if_there_are_no_recent_ones
 
 
 def test_key_sampling_uses_no_time_window_if_record_timestamps_are_in_the_future(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     fill(cluster.create(TOPIC)[0], numbered(200))
     assert sample(age_s=-86_400).window_s is None
 
 
-def test_keys_that_survive_compaction_are_not_reported_as_hot(cluster: LogCluster, sample: Sample) -> None:
+def test_keys_that_survive_compaction_are_not_reported_as_hot(
+    cluster: TwoBrokerCluster, sample: Sample
+) -> None:
     logs = cluster.create(TOPIC, 4)
     logs[0].append_gap(20_000)
     for index, log in enumerate(logs):
@@ -244,7 +254,7 @@ def test_keys_that_survive_compaction_are_not_reported_as_hot(cluster: LogCluste
 
 @pytest.mark.parametrize("policy", ["compact", None])
 def test_cause_of_skew_is_unknown_if_the_busiest_partition_was_just_compacted(
-    policy: str | None, cluster: LogCluster, sample: Sample
+    policy: str | None, cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     cleaned, *others = cluster.create(TOPIC, 4)
     fill(cleaned, numbered(1, b"kept-"))
@@ -257,7 +267,7 @@ def test_cause_of_skew_is_unknown_if_the_busiest_partition_was_just_compacted(
 
 
 def test_share_of_a_key_is_not_inflated_if_a_hanging_transaction_blocks_most_of_its_partition(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     blocked, other = cluster.create(TOPIC, 2)
     fill(blocked, [b"early"] * 30)
@@ -271,7 +281,7 @@ def test_share_of_a_key_is_not_inflated_if_a_hanging_transaction_blocks_most_of_
 
 
 def test_small_open_transaction_does_not_prevent_hot_key_detection(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     for log in produce(cluster, mixed(2_400, 0.6)):
         log.begin_transaction(b"late")
@@ -280,13 +290,15 @@ def test_small_open_transaction_does_not_prevent_hot_key_detection(
 
 
 def test_key_sampling_of_an_empty_topic_says_that_there_are_no_records(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     cluster.create(TOPIC, 3)
     assert sample() == KeyStats(TOPIC, 3, explanation="The topic has no records.")
 
 
-def test_key_sampling_of_huge_records_stops_at_the_byte_limit(cluster: LogCluster, sample: Sample) -> None:
+def test_key_sampling_of_huge_records_stops_at_the_byte_limit(
+    cluster: TwoBrokerCluster, sample: Sample
+) -> None:
     for log in cluster.create(TOPIC, 8):
         fill(log, numbered(3), bytes(100_000), per_batch=1)
     stats = sample(bytes=450_000)
@@ -296,7 +308,7 @@ def test_key_sampling_of_huge_records_stops_at_the_byte_limit(cluster: LogCluste
 
 
 def test_share_of_a_key_is_not_inflated_if_only_some_partitions_are_sampled(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     for index, log in enumerate(cluster.create(TOPIC, 50)):
         fill(log, [b"k%d" % index] * 20)
@@ -307,7 +319,7 @@ def test_share_of_a_key_is_not_inflated_if_only_some_partitions_are_sampled(
 
 @pytest.mark.thorough
 def test_key_sampling_of_ten_thousand_partitions_needs_a_bounded_number_of_fetches(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     logs = cluster.create(TOPIC, 10_000)
     for index, log in enumerate(logs):
@@ -318,7 +330,7 @@ def test_key_sampling_of_ten_thousand_partitions_needs_a_bounded_number_of_fetch
     assert (stats.keys[0].partition, stats.keys[0].share) == (7_000, pytest.approx(1 / 11))
 
 
-def slow_down(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, delay_s: float) -> None:
+def slow_down(cluster: TwoBrokerCluster, monkeypatch: pytest.MonkeyPatch, delay_s: float) -> None:
     respond = cluster.respond
 
     async def delayed(*request: Any) -> Mapping[str, Any]:
@@ -329,7 +341,7 @@ def slow_down(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, delay_s: flo
 
 
 def test_key_sampling_on_a_slow_cluster_stops_at_the_time_limit(
-    cluster: LogCluster, sample: Sample, monkeypatch: pytest.MonkeyPatch
+    cluster: TwoBrokerCluster, sample: Sample, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     produce(cluster, mixed(2_400, 0.6))
     slow_down(cluster, monkeypatch, 1.0)
@@ -342,7 +354,7 @@ def test_key_sampling_on_a_slow_cluster_stops_at_the_time_limit(
 
 @pytest.mark.parametrize("fault", ["silent", "unreachable"])
 def test_key_sampling_reads_the_other_partitions_if_one_leader_is_down(
-    fault: str, cluster: LogCluster, sample: Sample
+    fault: str, cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     logs = produce(cluster, mixed(1_200, 0), 4)
     logs[2].leader = logs[3].leader = 2
@@ -356,7 +368,7 @@ def test_key_sampling_reads_the_other_partitions_if_one_leader_is_down(
 
 
 def test_key_sampling_fails_after_one_fetch_if_a_permission_is_missing(
-    cluster: LogCluster, sample: Sample
+    cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
     produce(cluster, mixed(100, 0))
     cluster.denied.add(TOPIC)
@@ -367,7 +379,7 @@ def test_key_sampling_fails_after_one_fetch_if_a_permission_is_missing(
 
 @pytest.mark.parametrize("policy", ["compact", "delete"])
 def test_key_salting_is_not_advised_for_a_compacted_topic(
-    cluster: LogCluster, sample: Sample, policy: str
+    cluster: TwoBrokerCluster, sample: Sample, policy: str
 ) -> None:
     produce(cluster, mixed(2_400, 0.6))
     stats = sample(policy=policy)

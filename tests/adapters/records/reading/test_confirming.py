@@ -13,8 +13,8 @@ from ktui.adapters.records.search.start import open_search
 from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords
-from tests.support.clusters.log_cluster import FakePartition
-from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import SimulatedPartition
 from tests.support.virtual_time import run_virtual
 
 WHOLE = TailSpec("t", EARLIEST, follows=False)
@@ -30,7 +30,7 @@ def values(records):
 
 @pytest.fixture
 def cluster():
-    cluster = WiredCluster()
+    cluster = SimulatedCluster()
     write(cluster.create("t")[0], 0, 1, 2)
     return cluster
 
@@ -56,7 +56,7 @@ def test_tail_through_a_stale_broker_reads_the_new_leader_and_the_added_partitio
     cluster, read, start, expected
 ):
     cluster.cut_off(1)
-    cluster.topics["t"].append(FakePartition(leader=2))
+    cluster.topics["t"].append(SimulatedPartition(leader=2))
     write(cluster.topics["t"][0], 3, 4)
     write(cluster.topics["t"][1], 5)
     view = read(TailSpec("t", start, follows=False))[-1]
@@ -83,7 +83,7 @@ def test_following_tail_leaves_a_leader_that_is_cut_off(cluster, read, cut):
 @pytest.mark.parametrize(("fate", "notes"), [("unreachable", 0), ("hung", 1), (None, 1)])
 def test_following_tail_names_a_stale_broker_unless_it_was_shutting_down(cluster, read, fate, notes):
     async def stop_after_one_stale_response():
-        cluster.received.clear()
+        cluster.log.clear()
         while (1, ApiKey.METADATA) not in cluster.received:  # noqa: ASYNC110
             await asyncio.sleep(0.02)
         if fate:
@@ -110,7 +110,7 @@ def test_following_tail_reports_a_topic_that_only_its_stale_leader_still_serves(
 
 
 def test_following_tail_asks_one_witness_at_each_refresh_in_turn(cluster, read):
-    read(TailSpec("t", EARLIEST), 22, cluster.received.clear)
+    read(TailSpec("t", EARLIEST), 22, cluster.log.clear)
     asked = sorted(broker for broker, api in cluster.received if api == ApiKey.METADATA)
     assert asked == [1, 1, 1, 1, 2, 2, 3, 3]
 

@@ -13,13 +13,14 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
 from ktui.tui.views.tail.lines import counts_line, empty_list_message
 from ktui.widgets.text.cells import plain
-from tests.support.clusters.log_cluster import FakePartition, LogCluster
+from tests.support.clusters.simulated.partition import SimulatedPartition
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
 RECORD = (b"k", b"v")
 
 
-def read(cluster: LogCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -> TailSnapshot:
+def read(cluster: TwoBrokerCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -> TailSnapshot:
     async def run() -> TailSnapshot:
         tail = await start_tail(cluster, spec)
         await asyncio.sleep(60)
@@ -32,14 +33,14 @@ def last(count: int) -> TailSpec:
     return TailSpec("t", LastRecords(count), follows=False)
 
 
-def fill_compacted(log: FakePartition) -> None:
+def fill_compacted(log: SimulatedPartition) -> None:
     log.append([RECORD] * 30)
     log.append_gap(99)
     log.append([RECORD] * 2)
 
 
 def test_tail_of_a_compacted_log_returns_the_last_n_records(monkeypatch: pytest.MonkeyPatch) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     fill_compacted(cluster.create("t")[0])
     view = read(cluster, last(10), monkeypatch)
     assert ([one.offset for one in view.window], view.is_complete) == ([*range(22, 30), 129, 130], True)
@@ -49,7 +50,7 @@ def test_tail_of_a_compacted_log_returns_the_last_n_records(monkeypatch: pytest.
 def test_tail_of_the_last_n_records_does_not_count_transaction_markers(
     count: int, first: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("t")
     log.append_gap(3)
     for _ in range(20):
@@ -63,7 +64,7 @@ def test_tail_of_the_last_n_records_does_not_count_transaction_markers(
 def test_tail_of_the_last_n_records_needs_one_fetch_if_the_log_has_no_gaps(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     cluster.create("t")[0].append([RECORD] * 30)
     view = read(cluster, last(10), monkeypatch)
     assert (len(view.window), view.is_complete, len(cluster.fetches)) == (10, True, 1)
@@ -72,7 +73,7 @@ def test_tail_of_the_last_n_records_needs_one_fetch_if_the_log_has_no_gaps(
 def test_tail_reports_a_gap_if_it_cannot_find_the_last_n_records_of_a_compacted_partition(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     *dense, compacted = cluster.create("t", 4)
     for log in dense:
         log.append([RECORD] * 30)
@@ -85,7 +86,7 @@ def test_tail_reports_a_gap_if_it_cannot_find_the_last_n_records_of_a_compacted_
 def test_tail_offers_to_search_older_records_only_if_there_are_any(
     count: int, is_offered: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     cluster.create("t")[0].append([RECORD] * 30)
     found, missed = (
         read(cluster, TailSpec("t", LastRecords(count), parse_filter(text, 0)), monkeypatch)

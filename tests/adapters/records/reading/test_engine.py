@@ -18,7 +18,7 @@ from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
-from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 UNUSED: Final[Any] = None
 """Placeholder for the pool and the lookup."""
@@ -86,7 +86,7 @@ async def test_reading_the_last_n_records_of_a_log_with_gaps_always_includes_the
     records_per_response: int, count: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Every other offset is a gap. With large records, fewer are returned than requested."""
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("t")
     for _ in range(1_000):
         log.append([(None, b"v")])

@@ -15,7 +15,8 @@ from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
 from ktui.tui.lists import search_messages
-from tests.support.clusters.log_cluster import NOW_MS, LogCluster
+from tests.support.clusters.simulated.partition import NOW_MS
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 KEY = b"c43"
 PARTITIONS = 4
@@ -25,9 +26,9 @@ SEARCH = TailSpec("orders", EARLIEST, parse_filter("key=c43", 0), follows=False,
 LIMITED = replace(SEARCH, follows=True, bytes_per_s=20_000)
 
 
-def mixed_topic() -> LogCluster:
+def mixed_topic() -> TwoBrokerCluster:
     """Another partitioner has written the key's oldest record, where no sample sees it."""
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     logs = cluster.create("orders", PARTITIONS)
     by_partition = defaultdict(list)
     for key in (b"k%d" % number for number in range(400)):
@@ -42,7 +43,9 @@ def mixed_topic() -> LogCluster:
     return cluster
 
 
-async def read(spec: TailSpec, cluster: LogCluster | None = None) -> tuple[list[bytes | None], TailSnapshot]:
+async def read(
+    spec: TailSpec, cluster: TwoBrokerCluster | None = None
+) -> tuple[list[bytes | None], TailSnapshot]:
     async with stream_tail(cluster or mixed_topic(), spec) as (engine, records):
         values = [record.value async for batch in records for record in batch]
     return values, engine.state.view()

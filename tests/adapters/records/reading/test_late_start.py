@@ -12,7 +12,7 @@ from ktui.adapters.common.errors import ConnectionLostError
 from ktui.adapters.records.reading.start import start_tail
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords, Latest, Start
-from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
 HOUR_MS = 3_600_000
@@ -34,7 +34,7 @@ def test_tail_reads_the_records_written_while_a_partition_was_unavailable_at_sta
     fault: str, start: Start, age_ms: int, first: int, has_gap: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def run() -> None:
-        cluster = LogCluster()
+        cluster = TwoBrokerCluster()
         now_ms = time.time_ns() // 1_000_000
         late, healthy = cluster.create("t", 2)
         healthy.leader = 2
@@ -71,7 +71,7 @@ def test_running_tail_shows_the_last_n_records_after_its_start_position_is_chang
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def run() -> None:
-        cluster = LogCluster()
+        cluster = TwoBrokerCluster()
         cluster.create("t")[0].append([(b"k", b"v")] * 5)
         tail = await start_tail(cluster, TailSpec("t"))
         await asyncio.sleep(60)

@@ -10,11 +10,11 @@ from ktui.adapters.records.reading.newest import (
     PREVIEW_RECORDS,
     fetch_recent_records,
 )
-from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 
 async def test_record_preview_of_a_large_topic_fetches_from_a_limited_number_of_partitions() -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     for index, log in enumerate(cluster.create("t", 500)[1:], 1):
         log.log_start = 100 * index - 20
         log.append([(None, b"")] * 20)
@@ -26,7 +26,7 @@ async def test_record_preview_of_a_large_topic_fetches_from_a_limited_number_of_
 
 
 async def test_record_preview_returns_only_the_newest_few_records_if_records_are_large() -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("t")
     for _ in range(100):
         log.append([(None, bytes(20_000))])
@@ -35,7 +35,7 @@ async def test_record_preview_returns_only_the_newest_few_records_if_records_are
 
 
 async def test_record_preview_counts_a_partition_as_skipped_if_its_leader_is_unreachable() -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     cluster.create("t", 2)[1].leader = 2
     cluster.unreachable = {2}
     assert (await fetch_recent_records(cluster.pool, cluster.topic("t"))).left_out == 1
@@ -45,7 +45,7 @@ async def test_record_preview_counts_a_partition_as_skipped_if_its_leader_is_unr
 
 
 async def test_record_preview_fetches_again_only_from_partitions_with_new_records() -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     logs = cluster.create("t", 3)
     for index, log in enumerate(logs):
         log.append_at(100 + index)
@@ -57,7 +57,7 @@ async def test_record_preview_fetches_again_only_from_partitions_with_new_record
 
 
 async def test_record_preview_does_not_read_tiered_storage() -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     for local_start, log in enumerate(cluster.create("t", 2), 1):
         log.append_at(100)
         log.append_at(200)

@@ -17,18 +17,18 @@ from ktui.tui.cli.records.tail_json import summary_document
 from ktui.tui.cli.records.tail_notes import LiveNotes
 from ktui.tui.views.tail.lines import footnote_lines, state_note
 from ktui.widgets.text.cells import plain
-from tests.support.clusters.log_cluster import BROKERS, LogCluster
+from tests.support.clusters.simulated.presets import BROKERS, TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
 
 def with_tail(
-    scenario: Callable[[LogCluster, LiveTail], Awaitable[None]],
+    scenario: Callable[[TwoBrokerCluster, LiveTail], Awaitable[None]],
     monkeypatch: pytest.MonkeyPatch,
     *,
     has_topic_ids: bool = True,
 ) -> None:
     async def run() -> None:
-        cluster = LogCluster()
+        cluster = TwoBrokerCluster()
         if not has_topic_ids:
             cluster.disable_topic_ids()
         cluster.create("t")[0].append([(b"k", b"before")])
@@ -39,7 +39,7 @@ def with_tail(
     run_virtual(run(), monkeypatch)
 
 
-async def restart_without_topics(cluster: LogCluster) -> None:
+async def restart_without_topics(cluster: TwoBrokerCluster) -> None:
     """Restart brokers as in ZooKeeper mode, where they respond before they know any topic."""
     cluster.unreachable = set(BROKERS)
     await asyncio.sleep(6)
@@ -52,7 +52,7 @@ async def restart_without_topics(cluster: LogCluster) -> None:
 def test_tail_retries_until_restarted_brokers_have_loaded_the_topic(
     has_topic_ids: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+    async def scenario(cluster: TwoBrokerCluster, tail: LiveTail) -> None:
         stored = cluster.topics, cluster.topic_ids
         await restart_without_topics(cluster)
         await asyncio.sleep(120)
@@ -71,7 +71,7 @@ def test_tail_retries_until_restarted_brokers_have_loaded_the_topic(
 def test_tail_continues_if_a_restarted_broker_loads_the_tailed_topic_later_than_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+    async def scenario(cluster: TwoBrokerCluster, tail: LiveTail) -> None:
         logs = cluster.topics["t"]
         topic_id = cluster.topic_ids["t"]
         await restart_without_topics(cluster)
@@ -89,7 +89,7 @@ def test_tail_continues_if_a_restarted_broker_loads_the_tailed_topic_later_than_
 def test_tail_continues_if_metadata_reports_an_unknown_topic_but_fetches_still_succeed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+    async def scenario(cluster: TwoBrokerCluster, tail: LiveTail) -> None:
         unknown = {"name": "t", "error_code": ErrorCode.UNKNOWN_TOPIC_OR_PARTITION}
         monkeypatch.setattr(cluster, "_describe", lambda _: unknown)
         await asyncio.sleep(30)
@@ -99,7 +99,7 @@ def test_tail_continues_if_metadata_reports_an_unknown_topic_but_fetches_still_s
 
 
 def test_tail_stops_within_three_seconds_when_the_topic_is_deleted(monkeypatch: pytest.MonkeyPatch) -> None:
-    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+    async def scenario(cluster: TwoBrokerCluster, tail: LiveTail) -> None:
         del cluster.topics["t"], cluster.topic_ids["t"]
         await asyncio.sleep(3)
         assert (tail.view.stopped, tail.view.is_complete) == (StopReason.DELETED, False)
@@ -110,7 +110,7 @@ def test_tail_stops_within_three_seconds_when_the_topic_is_deleted(monkeypatch: 
 def test_tail_reports_its_topic_as_deleted_if_the_topic_is_gone_after_a_cluster_restart(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+    async def scenario(cluster: TwoBrokerCluster, tail: LiveTail) -> None:
         await restart_without_topics(cluster)
         cluster.create("other")
         cluster.topic_ids["other"] = b"o" * 16
@@ -122,7 +122,7 @@ def test_tail_reports_its_topic_as_deleted_if_the_topic_is_gone_after_a_cluster_
 
 def test_search_across_topics_reports_each_topic_recreation_once(monkeypatch: pytest.MonkeyPatch) -> None:
     async def run() -> None:
-        cluster = LogCluster()
+        cluster = TwoBrokerCluster()
         notes = LiveNotes()
         messages = []
         for name in ("kept", "t1", "t2"):
@@ -144,7 +144,7 @@ def test_search_across_topics_reports_each_topic_recreation_once(monkeypatch: py
 def test_tail_detects_a_quickly_recreated_topic_on_a_cluster_without_topic_ids(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+    async def scenario(cluster: TwoBrokerCluster, tail: LiveTail) -> None:
         del cluster.topics["t"]
         await asyncio.sleep(0.9)
         cluster.create("t")[0].append([(b"k", b"skipped"), (b"k", b"read")])
@@ -158,7 +158,7 @@ def test_tail_detects_a_quickly_recreated_topic_on_a_cluster_without_topic_ids(
 def test_tail_reports_truncation_if_the_log_is_replaced_by_a_shorter_log(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+    async def scenario(cluster: TwoBrokerCluster, tail: LiveTail) -> None:
         cluster.topics["t"][0].append([(b"k", b"old")] * 9)
         await asyncio.sleep(2)
         cluster.create("t")[0].append([(b"k", b"skipped")] * 3)
@@ -175,7 +175,7 @@ def test_tail_reports_truncation_if_the_log_is_replaced_by_a_shorter_log(
 def test_tail_summary_lists_a_topic_recreation_as_a_gap(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+    async def scenario(cluster: TwoBrokerCluster, tail: LiveTail) -> None:
         cluster.create("t")
         await asyncio.sleep(6)
         gaps = summary_document(tail.view, StopReason.INTERRUPT)["gaps"]
@@ -188,7 +188,7 @@ def test_search_reports_the_missing_read_permission_if_an_acl_is_removed_while_r
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def run() -> None:
-        cluster = LogCluster()
+        cluster = TwoBrokerCluster()
         notes = LiveNotes()
         for name in ("kept", "t"):
             cluster.create(name)

@@ -16,7 +16,7 @@ from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, T
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords, Since
 from tests.adapters.records.reading.start_offsets import look_up_starts
-from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 
 class OldTopic:
@@ -32,13 +32,13 @@ class OldTopic:
 async def test_tail_from_a_start_time_fails_if_records_have_no_timestamps() -> None:
     run = TailContext(TailSpec("old", start=Since(1)), RecordBuffer(1 << 20, None))
     run.cursors[0] = PartitionCursor(0, leader=1)
-    await look_up_starts(run, LogCluster().pool, OldTopic())  # type: ignore[arg-type]
+    await look_up_starts(run, TwoBrokerCluster().pool, OldTopic())  # type: ignore[arg-type]
     assert run.stopped is StopReason.FAILED
     assert run.message is not None
     assert run.message.startswith("The records in old have no timestamps")
 
 
-async def positioned_at(at_ms: int, cluster: LogCluster) -> TailContext:
+async def positioned_at(at_ms: int, cluster: TwoBrokerCluster) -> TailContext:
     run = TailContext(TailSpec("t", start=Since(at_ms)), RecordBuffer(1 << 20, None))
     run.topic_id = cluster.topic_ids["t"]
     run.cursors = {index: PartitionCursor(index, leader=1) for index in range(len(cluster.topics["t"]))}
@@ -53,7 +53,7 @@ async def positioned_at(at_ms: int, cluster: LogCluster) -> TailContext:
 async def test_tail_from_a_start_time_warns_about_partitions_whose_records_lack_timestamps(
     times: dict[int, int | None], who: str | None
 ) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     for log, time in zip(cluster.create("t", len(times)), times.values(), strict=True):
         log.append_at(*[time or -1] * 10)
     run = await positioned_at(500, cluster)
@@ -71,7 +71,7 @@ async def test_tail_from_a_start_time_warns_about_partitions_whose_records_lack_
 async def test_start_time_before_the_oldest_record_resolves_to_the_log_start_if_fetching_is_allowed(
     is_denied: bool, position: int
 ) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("t")
     log.append_at(600)
     log.roll()
@@ -86,7 +86,7 @@ async def test_start_time_before_the_oldest_record_resolves_to_the_log_start_if_
 async def test_start_offset_for_the_last_n_records_moves_back_to_allow_for_transaction_markers(
     count: int, first: int
 ) -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("t")
     for _ in range(30):
         log.begin_transaction()

@@ -11,7 +11,8 @@ from ktui.adapters.records.reading.start import stream_tail
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
-from tests.support.clusters.log_cluster import LogCluster, StoredBatch
+from tests.support.clusters.simulated.partition import StoredBatch
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
 GZIP = 1
@@ -38,7 +39,7 @@ def test_tail_pauses_within_a_response_and_still_delivers_every_record_in_order(
     monkeypatch.setattr(time_order.TimestampMerger, "add", add_and_measure)
 
     async def run():
-        cluster = LogCluster()
+        cluster = TwoBrokerCluster()
         delivered = []
         for partition, log in enumerate(cluster.create("t", len(ages))):
             for offset in range(COUNT):

@@ -14,14 +14,14 @@ from ktui.adapters.records.search.start import start_search
 from ktui.adapters.records.tail_snapshot import StopReason, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Since
-from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual
 
 
 @pytest.fixture
 def cluster():
     """Three leaders with three records each, whose timestamps alternate between the partitions."""
-    cluster = WiredCluster()
+    cluster = SimulatedCluster()
     for index, log in enumerate(cluster.create("t", 3)):
         log.leader = index + 1
         log.append_at(10 + index, 20 + index, 30 + index)
@@ -68,7 +68,9 @@ def delay(cluster, api, seconds):
     cluster.respond = respond_late
 
 
-@pytest.mark.parametrize("recover", [WiredCluster.heal, lambda one: one.fence(3)], ids=["resumed", "fenced"])
+@pytest.mark.parametrize(
+    "recover", [SimulatedCluster.heal, lambda one: one.fence(3)], ids=["resumed", "fenced"]
+)
 @pytest.mark.parametrize("follows", [True, False])
 @pytest.mark.parametrize(
     ("start", "expected"), [(EARLIEST, [0, 1, 2]), (LastRecords(1), [2]), (Since(20), [1, 2])]

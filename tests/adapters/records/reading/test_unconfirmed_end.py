@@ -11,22 +11,23 @@ from ktui.adapters.records.reading.start import start_tail
 from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Latest, Offset, Since, Start
-from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
+from tests.support.clusters.simulated.partition import NOW_MS, SimulatedPartition
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
 STARTS = [(EARLIEST, 0), (Offset(1), 1), (LastRecords(2), 3)]
 
 
-def after_election() -> tuple[LogCluster, FakePartition]:
+def after_election() -> tuple[TwoBrokerCluster, SimulatedPartition]:
     """Return a cluster with five readable records in a partition whose leader withholds the end offset."""
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("t")
     log.append([(b"k", b"v")] * 5)
     log.withholds_end = True
     return cluster, log
 
 
-def recover(log: FakePartition) -> None:
+def recover(log: SimulatedPartition) -> None:
     """Let the high watermark pass two more records."""
     log.append([(b"k", b"v")] * 2)
     log.withholds_end = False

@@ -14,7 +14,8 @@ from ktui.adapters.records.search.start import open_search
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Earliest
-from tests.support.clusters.log_cluster import NOW_MS, LogCluster
+from tests.support.clusters.simulated.partition import NOW_MS
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
 KEY = b"c43"
@@ -23,7 +24,7 @@ EXPECTED = partition_for_key("murmur2", KEY, PARTITIONS)
 OTHER = (EXPECTED + 1) % PARTITIONS
 
 
-def fill(cluster: LogCluster, topic: str, prefix: bytes) -> None:
+def fill(cluster: TwoBrokerCluster, topic: str, prefix: bytes) -> None:
     by_partition = defaultdict(list)
     for key in (b"%s%d" % (prefix, number) for number in range(600)):
         by_partition[partition_for_key("murmur2", key, PARTITIONS)].append((key, b"x"))
@@ -31,9 +32,9 @@ def fill(cluster: LogCluster, topic: str, prefix: bytes) -> None:
         cluster.topics[topic][partition].append(records)
 
 
-def two_topics(*, payment_in: int | None) -> LogCluster:
+def two_topics(*, payment_in: int | None) -> TwoBrokerCluster:
     """The payment is older than the order, and lies where no sample sees it."""
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     cluster.create("orders")[0].append([(KEY, b"ordered")], timestamp=NOW_MS + 200)
     payments = cluster.create("payments", PARTITIONS)
     fill(cluster, "payments", b"a")
@@ -44,7 +45,7 @@ def two_topics(*, payment_in: int | None) -> LogCluster:
 
 
 def search(
-    cluster: LogCluster,
+    cluster: TwoBrokerCluster,
     monkeypatch: pytest.MonkeyPatch,
     *,
     follows: bool = False,

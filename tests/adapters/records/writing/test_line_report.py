@@ -17,7 +17,7 @@ from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.records.writing.singly import put
-from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 LINES = range(1, 31)
 
@@ -49,7 +49,7 @@ def test_advice_admits_its_duplicates_if_the_lines_cannot_be_saved(tmp_path: Pat
 
 
 async def test_batch_in_flight_is_unknown_after_an_interruption(monkeypatch: pytest.MonkeyPatch) -> None:
-    cluster = AdminCluster()
+    cluster = SimulatedCluster()
     is_stored = asyncio.Event()
     (log,) = cluster.create("orders")
     respond = cluster.respond

@@ -18,7 +18,8 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
 from ktui.tui.cli.records import tail_runner
 from ktui.tui.cli.records.tail import tail
-from tests.support.clusters.log_cluster import PRODUCER_ID, FakePartition, LogCluster
+from tests.support.clusters.simulated.partition import PRODUCER_ID, SimulatedPartition
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 WAIT_S = 10.0
 SPEC = TailSpec("orders", EARLIEST, follows=False, bytes_per_s=None, wait_s=WAIT_S)
@@ -28,20 +29,22 @@ PLAIN = [(b"k", b"v")]
 
 
 @pytest.fixture
-def cluster() -> LogCluster:
-    made = LogCluster()
+def cluster() -> TwoBrokerCluster:
+    made = TwoBrokerCluster()
     for log in made.create("orders", 2):
         log.append(PLAIN * 5)
     return made
 
 
 @pytest.fixture
-def log(cluster: LogCluster) -> FakePartition:
+def log(cluster: TwoBrokerCluster) -> SimulatedPartition:
     return cluster.topics["orders"][0]
 
 
 @pytest.fixture
-def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Callable:
+def run(
+    cluster: TwoBrokerCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> Callable:
     """Return a function that runs a tail, and returns its exit code, its number of matches and its gaps."""
 
     async def nothing() -> None:
@@ -65,7 +68,7 @@ def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.Capt
     return read
 
 
-def end_later(log: FakePartition, seconds: float) -> None:
+def end_later(log: SimulatedPartition, seconds: float) -> None:
     asyncio.get_running_loop().call_later(seconds, lambda: log.end_transaction(commit=True))
 
 
@@ -142,7 +145,7 @@ async def test_wait_ends_when_only_the_next_open_transaction_is_left(run, log):
 
     def commit_first() -> None:
         log.end_transaction(commit=True)
-        log.open_from = second
+        log.open[PRODUCER_ID] = second
 
     asyncio.get_running_loop().call_later(2, commit_first)
     assert await run(SPEC) == (0, 12, ["uncommitted"])
@@ -204,7 +207,7 @@ async def test_committed_records_behind_an_open_transaction_follow_any_start(run
     assert (await run(replace(SPEC, start=start)))[:2] == (0, matches)
 
 
-async def last_offsets(cluster: LogCluster, capfd: pytest.CaptureFixture[str], count: int) -> list[int]:
+async def last_offsets(cluster: TwoBrokerCluster, capfd: pytest.CaptureFixture[str], count: int) -> list[int]:
     """Return the offsets that a complete `--from -N` prints from partition 0."""
     spec = replace(SPEC, start=LastRecords(count))
     assert await tail_runner.tail_topic(cluster.target, spec, as_json=True) == 0

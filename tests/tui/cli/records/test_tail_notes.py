@@ -19,7 +19,7 @@ from ktui.adapters.records.tail_start import EARLIEST
 from ktui.tui.cli.records.tail_notes import LiveNotes
 from ktui.tui.cli.records.tail_runner import SearchProgress, _print_summary
 from ktui.tui.views.tail.lines import footnote_lines
-from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
 HEALTHY = TailSnapshot(TailSpec("orders"))
@@ -80,7 +80,7 @@ def test_tail_summary_does_not_repeat_an_earlier_notice(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     async def run() -> None:
-        cluster = LogCluster()
+        cluster = TwoBrokerCluster()
         progress = SearchProgress(is_wanted=True)
         (log,) = cluster.create("t")
         log.append([(b"k", b"v")] * 3)
@@ -126,7 +126,7 @@ def test_short_backlog_is_not_reported() -> None:
 
 
 async def test_rate_limit_is_named_as_the_cause_of_a_backlog_in_the_console_too() -> None:
-    cluster = LogCluster()
+    cluster = TwoBrokerCluster()
     (log,) = cluster.create("orders")
     for _ in range(100):
         log.append([(None, bytes(10_000))])

@@ -13,6 +13,7 @@ from typing import Any, Final
 import click
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.masking import MaskRule
@@ -20,7 +21,8 @@ from ktui.adapters.live.broker_lookup import BrokerLookup
 from ktui.adapters.records.key_stats.model import MAX_TOP_KEYS, SampleLimits
 from ktui.tui.cli.topics import commands, keys
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.support.clusters.log_cluster import FakePartition, LogCluster
+from tests.support.clusters.simulated.partition import SimulatedPartition
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 Run = Callable[..., str]
 FORMATS: Final = ("text", "json", "csv")
@@ -32,17 +34,21 @@ AVRO_KEY: Final = {
 
 
 @pytest.fixture
-def cluster() -> LogCluster:
-    return LogCluster()
+def cluster() -> TwoBrokerCluster:
+    cluster = TwoBrokerCluster()
+    cluster.disable(ApiKey.DESCRIBE_CONFIGS)  # The snapshot has the configs.
+    return cluster
 
 
 @pytest.fixture
-def log(cluster: LogCluster) -> FakePartition:
+def log(cluster: TwoBrokerCluster) -> SimulatedPartition:
     return cluster.create("orders")[0]
 
 
 @pytest.fixture
-def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Run:
+def run(
+    cluster: TwoBrokerCluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> Run:
     """Return a function that runs the command with these connection settings, and returns all that it printed."""
     monkeypatch.setattr(keys, "create_broker_lookup", lambda target: BrokerLookup(target, cluster.pool, None))
 
@@ -62,7 +68,7 @@ def test_option_limits_of_topic_keys_match_the_constants_in_the_sampling_code() 
     assert (top.max, options["records"].default) == (MAX_TOP_KEYS, SampleLimits().records)
 
 
-def test_most_frequent_keys_are_listed_in_every_output_format(log: FakePartition, run: Run) -> None:
+def test_most_frequent_keys_are_listed_in_every_output_format(log: SimulatedPartition, run: Run) -> None:
     log.append([(b"a", b"v")] * 5 + [(b"", None)] * 3 + [(None, b"v"), (b"rare", b"v")])
     document = json.loads(run("json", top=2))
     assert [(key["key"], key["share"], key["partition"]) for key in document["keys"]] == [
@@ -83,7 +89,7 @@ def test_most_frequent_keys_are_listed_in_every_output_format(log: FakePartition
 
 
 def test_topic_keys_prints_binary_keys_as_base64_in_json_and_escapes_control_characters(
-    log: FakePartition, run: Run
+    log: SimulatedPartition, run: Run
 ) -> None:
     raw = [(42).to_bytes(8), b"\x1b[2J\x7f", "\x9b\u202e".encode(), b"\xff\xfe\xfd"]
     log.append([(key, b"v") for rank, key in enumerate(raw) for _ in range(len(raw) - rank)])
@@ -96,7 +102,7 @@ def test_topic_keys_prints_binary_keys_as_base64_in_json_and_escapes_control_cha
 
 @pytest.mark.parametrize("output", FORMATS)
 def test_topic_keys_hides_masked_key_fields_in_every_output_format(
-    output: str, log: FakePartition, run: Run
+    output: str, log: SimulatedPartition, run: Run
 ) -> None:
     avro = b"\x0cberlin\x0csecret"
     decodable = (b'{"shop":"paris\\ud800","card":"secret"}', b"\0\0\0\0\x07" + avro)
@@ -113,13 +119,17 @@ def test_topic_keys_hides_masked_key_fields_in_every_output_format(
         assert not any(row["key_base64"] or row["not_decoded"] for row in rows)
 
 
-def test_different_keys_are_counted_separately_even_if_they_are_masked(log: FakePartition, run: Run) -> None:
+def test_different_keys_are_counted_separately_even_if_they_are_masked(
+    log: SimulatedPartition, run: Run
+) -> None:
     log.append([(b"secret-1", b"v")] * 3 + [(b"secret-2", b"v")])
     document = json.loads(run("json", mask_rules=(MaskRule("orders", None, RecordPart.KEY),)))
     assert [(key["key"], key["share"]) for key in document["keys"]] == [("***", 0.75), ("***", 0.25)]
 
 
-def test_topic_keys_reports_how_much_of_the_topic_the_sample_covers(cluster: LogCluster, run: Run) -> None:
+def test_topic_keys_reports_how_much_of_the_topic_the_sample_covers(
+    cluster: TwoBrokerCluster, run: Run
+) -> None:
     for log in cluster.create("orders", 100):
         log.append([(b"everywhere", b"v")] * 20)
     assert "represents only 50.0% of the records" in run("text")
@@ -128,7 +138,7 @@ def test_topic_keys_reports_how_much_of_the_topic_the_sample_covers(cluster: Log
 
 
 def test_topic_keys_marks_a_key_as_not_decoded_if_its_schema_id_is_not_in_the_registry(
-    log: FakePartition, run: Run
+    log: SimulatedPartition, run: Run
 ) -> None:
     log.append([(b"\0\0\0\0\x08abc", b"v")])
     with StubRegistry() as registry:
@@ -137,7 +147,7 @@ def test_topic_keys_marks_a_key_as_not_decoded_if_its_schema_id_is_not_in_the_re
 
 
 def test_key_counts_are_unknown_if_an_open_transaction_blocks_all_records(
-    log: FakePartition, run: Run
+    log: SimulatedPartition, run: Run
 ) -> None:
     assert run("text") == "The topic has no records.\n"
     assert json.loads(run("json"))["distinct_keys"] == 0

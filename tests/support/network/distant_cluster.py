@@ -65,7 +65,7 @@ class Request(NamedTuple):
 
 
 @dataclass
-class SimulatedCluster:
+class DistantCluster:
     round_trip_s: float = 0.3
     cluster_ids: dict[int, str] = field(default_factory=lambda: dict.fromkeys(BROKERS, "cluster-a"))
     held: set[tuple[int, ApiKey]] = field(default_factory=set)

@@ -12,7 +12,8 @@ from dataclasses import dataclass, field
 from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from tests.support.clusters.log_cluster import FakePartition, LogCluster
+from tests.support.clusters.simulated.partition import SimulatedPartition
+from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 _INDEX_INTERVAL_BYTES: Final = 4096
 _MIN_LENGTH: Final = 14
@@ -68,18 +69,18 @@ class Segment:
             position += 12 + length
 
 
-class SegmentCluster(LogCluster):
+class SegmentCluster(TwoBrokerCluster):
     """A cluster whose logs are written to segments on first use. Tests damage `segments(log)`."""
 
     def __init__(self, *, looks_ahead: bool = True) -> None:
-        super().__init__()
         self.looks_ahead = looks_ahead
         self.max_bytes = 1 << 30
         """The limit that a quota or `fetch.max.bytes` puts on a partition's records."""
         self._segments: dict[int, list[Segment]] = {}
         self._filled: object = None
+        super().__init__()
 
-    def segments(self, log: FakePartition) -> list[Segment]:
+    def segments(self, log: SimulatedPartition) -> list[Segment]:
         if id(log) not in self._segments:
             segments = self._segments[id(log)] = [Segment(base) for base in (0, *log.segment_starts)]
             for one in filter(lambda one: one.data, log.batches):
@@ -91,7 +92,7 @@ class SegmentCluster(LogCluster):
         """Write the segments again, after a change to the logs or to undo damage."""
         self._segments.clear()
 
-    def place_of(self, log: FakePartition, offset: int) -> tuple[Segment, range]:
+    def place_of(self, log: SimulatedPartition, offset: int) -> tuple[Segment, range]:
         """Return the segment and the bytes of the batch with this offset."""
         segment = self.segments(log)[bisect(log.segment_starts, offset)]
         return segment, next(place for offsets, place in segment.positions.items() if offset in offsets)
@@ -111,7 +112,7 @@ class SegmentCluster(LogCluster):
         self._filled = request if records else self._filled
         return {**part, "records": records}
 
-    def _records(self, log: FakePartition, offset: int, limit: int, *, is_first: bool) -> bytes:
+    def _records(self, log: SimulatedPartition, offset: int, limit: int, *, is_first: bool) -> bytes:
         if offset == log.high_watermark:
             return b""
         for segment in self.segments(log)[bisect(log.segment_starts, offset) :]:

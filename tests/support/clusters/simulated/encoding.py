@@ -1,0 +1,35 @@
+"""Decodes requests and encodes responses with kio. Both are cached, because most messages recur in many tests."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from typing import Any, Final
+
+from ktui.adapters.client.connections.codec import ApiKey
+from tests.adapters.client.connections.scripted_link import Sent, response
+from tests.support.clusters.simulated.calls import Values
+
+_MAX_CACHED_BYTES: Final = 4096
+_MAX_CACHED_RESPONSES: Final = 4096
+_responses: Final[dict[tuple[int, int, str], bytes]] = {}
+_read_cached = lru_cache(maxsize=4096)(Sent.read)
+
+
+def decode_request(sent: Sent) -> Any:
+    """Return a request as one of kio's immutable entities."""
+    return (
+        sent.read()
+        if len(sent.body) > _MAX_CACHED_BYTES
+        else _read_cached(sent._replace(body=bytes(sent.body)))
+    )
+
+
+def encode_response(api: int, version: int, values: Values) -> bytes:
+    if api == ApiKey.FETCH:  # The text of its records would be larger than the response.
+        return response(api, version, values)
+    key = (api, version, repr(values))
+    if key not in _responses:
+        if len(_responses) >= _MAX_CACHED_RESPONSES:
+            _responses.clear()
+        _responses[key] = response(api, version, values)
+    return _responses[key]
