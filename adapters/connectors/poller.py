@@ -12,6 +12,7 @@ from itertools import chain, combinations
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.loops import PollLoop
 from ktui.adapters.connectors.model import (
     Connector,
     ConnectorsSnapshot,
@@ -47,7 +48,7 @@ async def _no_state_times(connectors: Sequence[Connector]) -> Mapping[InstanceId
     return {}
 
 
-class ConnectorPoller:
+class ConnectorPoller(PollLoop):
     """A poller that lists one worker's connectors and publishes a snapshot when they change.
 
     `pace` multiplies the poll interval.
@@ -60,6 +61,7 @@ class ConnectorPoller:
         read_times: ReadTimes = _no_state_times,
         read_members: ReadMembers = _skip_membership_check,
     ) -> None:
+        super().__init__()
         self._worker = worker
         self._publish = take
         self._read_times = read_times
@@ -73,17 +75,19 @@ class ConnectorPoller:
         """Poll until cancelled, regardless of worker errors."""
         self._publish(self._snapshot)
         try:
-            while True:
-                started_at = time.monotonic()
-                snapshot = await self._poll()
-                if snapshot != self._snapshot:
-                    self._snapshot = snapshot
-                    self._publish(snapshot)
-                took_s = 0.0 if snapshot.reason is not None else time.monotonic() - started_at
-                await asyncio.sleep(max(POLL_INTERVAL_S * self.pace - took_s, _IDLE_FACTOR * took_s))
+            await self._poll_forever()
         finally:
             if self._times_task is not None:
                 self._times_task.cancel()
+
+    async def _step(self) -> float:
+        started_at = time.monotonic()
+        snapshot = await self._poll()
+        if snapshot != self._snapshot:
+            self._snapshot = snapshot
+            self._publish(snapshot)
+        took_s = 0.0 if snapshot.reason is not None else time.monotonic() - started_at
+        return max(POLL_INTERVAL_S * self.pace - took_s, _IDLE_FACTOR * took_s)
 
     async def _poll(self) -> ConnectorsSnapshot:
         """List the connectors once. On failure, return the previous snapshot with the error added."""

@@ -19,6 +19,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.loops import PollLoop
 from ktui.adapters.groups.activity.ledger import ActivityLedger
 from ktui.adapters.groups.automatic_records import AutomaticRecords
 from ktui.adapters.groups.availability import Availability
@@ -76,7 +77,7 @@ _EARLY_S: Final = 0.005
 _COMMIT_PATTERNS_JOB: Final = CoordinatorJob(JobKind.HABITS, -1)
 
 
-class GroupPoller:
+class GroupPoller(PollLoop):
     """A background poller that keeps a `GroupsSnapshot` up to date.
 
     `snapshot` returns the current cluster metadata. `view` is the latest result, which is also passed to
@@ -92,6 +93,7 @@ class GroupPoller:
         *,
         is_topic_idle: Callable[[str], bool] = lambda topic: False,
     ) -> None:
+        super().__init__()
         self.snapshot = snapshot
         self.pace = 1.0
         self.idle_step_s = IDLE_STEP_S
@@ -107,7 +109,6 @@ class GroupPoller:
         self._visible: dict[int, list[GroupListing]] = {}
         self._visible_source: tuple[object, object] = (None, None)
         """The group list and the names from which `_visible` was built."""
-        self._wakeup = asyncio.Event()
         self._jobs = Jobs(self._handle_job_failed, self._handle_job_done)
         self._requested: dict[int, set[str]] = {}
         """The groups requested from each coordinator in the current interval."""
@@ -148,7 +149,7 @@ class GroupPoller:
             self._jobs.forget(JobKind.READERS)
         self._interest = wanted
         self._store.visible = wanted.groups
-        self._wakeup.set()
+        self.hurry()
 
     def remember(self, last_active: Mapping[str, LastActive]) -> None:
         """Restore the record of which groups an earlier run saw with members."""
@@ -163,24 +164,21 @@ class GroupPoller:
         self._jobs.forget(*JobKind)
         self._next_cycle_at.clear()
         self._resting.clear()
-        self._wakeup.set()
+        self.hurry()
 
     async def run(self) -> None:
         """Poll until cancelled."""
         self._publish()
         try:
-            while True:
-                self._refresh_after_outage()
-                self._wakeup.clear()
-                self._start_due_jobs()
-                await self._publish_held_results()
-                try:
-                    async with asyncio.timeout(self._step_s()):
-                        await self._wakeup.wait()
-                except TimeoutError:
-                    continue
+            await self._poll_forever()
         finally:
             self._jobs.stop()
+
+    async def _step(self) -> float:
+        self._refresh_after_outage()
+        self._start_due_jobs()
+        await self._publish_held_results()
+        return self._step_s()
 
     def _refresh_after_outage(self) -> None:
         """Poll as soon as the cluster is reachable again, so that failures do not outlast the outage."""
@@ -389,7 +387,7 @@ class GroupPoller:
 
     def _finish_job(self, job: CoordinatorJob) -> None:
         """Wake the scheduler and schedule a publication, with a longer delay after a background poll."""
-        self._wakeup.set()
+        self.hurry()
         if self.cycle_s is not None:
             self._held_since = self._held_since or time.monotonic()
         elif job.kind in (JobKind.ROUND, JobKind.ROUND_RECORDS):

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
+from ktui.adapters.common.loops import PollLoop
 from ktui.adapters.latency.activity import ActivityLog
 from ktui.adapters.latency.diagnosis import diagnose
 from ktui.adapters.latency.model import BrokerLatency, Cause, LatencySnapshot
@@ -30,8 +31,10 @@ _BROKERS_PER_PERIOD: Final = 30
 _MAX_PACE: Final = 10.0
 
 
-class LatencyPoller:
+class LatencyPoller(PollLoop):
     """Measures the brokers' latency until it is cancelled. A broker that hangs delays only its own probes."""
+
+    _tasks: asyncio.TaskGroup
 
     def __init__(
         self,
@@ -39,11 +42,14 @@ class LatencyPoller:
         snapshot: Callable[[], ClusterSnapshot],
         metrics: MetricsPoller | None,
         *,
+        publish: Callable[[LatencySnapshot], None] | None = None,
         period_s: float = PERIOD_S,
         is_patient: bool = False,
     ) -> None:
         """Subscribe to `metrics`, which the caller runs. `is_patient` gives all probes their own connections."""
+        super().__init__()
         self._state = state
+        self._publish = publish
         self._snapshot = snapshot
         self._metrics = metrics
         self._base_period_s = period_s
@@ -59,21 +65,26 @@ class LatencyPoller:
         if metrics is not None:
             metrics.on_reading = self._add_reading
 
-    async def run(self, publish: Callable[[LatencySnapshot], None] | None = None) -> None:
+    async def run(self) -> None:
         """Probe all brokers at the same instants, so that a delay on the shared network affects them alike."""
         await self._state.is_oriented.wait()
         self._probing.clear()
-        async with asyncio.TaskGroup() as tasks:
-            while True:
-                # With a fixed period, the probes could keep missing periodic stalls.
-                await asyncio.sleep(self._period_s() * random.uniform(0.5, 1.5))
-                await self._state.pool.gate.take_turn()
-                if publish is not None:
-                    publish(self.assess())
-                for broker in self._snapshot().brokers:
-                    if broker.id not in self._probing:
-                        self._probing.add(broker.id)
-                        tasks.create_task(self._probe(broker))
+        async with asyncio.TaskGroup() as self._tasks:
+            await self._poll_forever(self._pause_s())
+
+    async def _step(self) -> float:
+        await self._state.pool.gate.take_turn()
+        if self._publish is not None:
+            self._publish(self.assess())
+        for broker in self._snapshot().brokers:
+            if broker.id not in self._probing:
+                self._probing.add(broker.id)
+                self._tasks.create_task(self._probe(broker))
+        return self._pause_s()
+
+    def _pause_s(self) -> float:
+        """Return a random pause. With a fixed period, the probes could keep missing periodic stalls."""
+        return self._period_s() * random.uniform(0.5, 1.5)
 
     def assess(self) -> LatencySnapshot:
         """Diagnose the brokers from the measurements so far."""

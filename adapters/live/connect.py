@@ -18,6 +18,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import ClusterSource
 from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
 from ktui.adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
+from ktui.adapters.common.loops import PollLoop, listing_loops
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
@@ -67,6 +68,7 @@ class LiveCluster(Generic[Maker]):
     def __post_init__(self) -> None:
         self.lock = WriteLock.from_config(self.target)
         self.publisher.on_lost = self._report_all
+        self._loops: list[PollLoop] = []
         self.checks_may_start = asyncio.Event()
         """Cleared to postpone the checks that `with_groups` adds."""
         self.checks_may_start.set()
@@ -195,7 +197,12 @@ class LiveCluster(Generic[Maker]):
     def _create_latency_poller(self) -> LatencyPoller:
         from ktui.adapters.latency.poller import LatencyPoller
 
-        return LatencyPoller(self.poll.state, self.publisher.snapshot, self.poll.enable_metrics())
+        return LatencyPoller(
+            self.poll.state,
+            self.publisher.snapshot,
+            self.poll.enable_metrics(),
+            publish=self.publisher.take_latency,
+        )
 
     async def _watch_flows(self) -> None:
         from ktui.adapters.client.client import KafkaClient
@@ -203,9 +210,13 @@ class LiveCluster(Generic[Maker]):
 
         client = KafkaClient(self.pool, timeout_s=self.target.timeout_s)
         poller = FlowPoller(
-            client, self.publisher.snapshot, lambda: self.groups.view, lambda: bool(self.target.mask_rules)
+            client,
+            self.publisher.snapshot,
+            lambda: self.groups.view,
+            lambda: bool(self.target.mask_rules),
+            self.publisher.take_flows,
         )
-        await poller.run(self.publisher.take_flows)
+        await poller.run()
 
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:
         """Read when each connector and task entered its current state, or return None until the topics are loaded."""
@@ -216,26 +227,39 @@ class LiveCluster(Generic[Maker]):
 
     async def run(self, *, with_groups: bool = False, with_connectors: bool = False) -> None:
         """Run all sources until cancelled, and restart those that fail. `with_groups` adds the other checks."""
-        async with asyncio.TaskGroup() as tasks:
-            for source in self.sources:
-                tasks.create_task(_run_source(self, source), name=f"source {source.name}")
-            if with_connectors and self.connectors is not None:
-                watch = supervise_watch("connectors", self.connectors.run, self.publisher)
-                tasks.create_task(watch, name="connectors")
-            if with_groups:
-                if not self.checks_may_start.is_set():
-                    from ktui.adapters.groups.snapshot import GroupsSnapshot
+        with listing_loops(self._loops):
+            async with asyncio.TaskGroup() as tasks:
+                for source in self.sources:
+                    tasks.create_task(_run_source(self, source), name=f"source {source.name}")
+                if with_connectors and self.connectors is not None:
+                    watch = supervise_watch("connectors", self.connectors.run, self.publisher)
+                    tasks.create_task(watch, name="connectors")
+                if with_groups:
+                    await self._start_checks(tasks)
 
-                    self.publisher.take_groups(
-                        GroupsSnapshot()
-                    )  # Unchecked groups must not count as healthy.
-                    await self.checks_may_start.wait()
-                tasks.create_task(supervise_watch("groups", self.groups.run, self.publisher), name="groups")
-                watch = supervise_watch("transactions", self.transactions.run, self.publisher)
-                tasks.create_task(watch, name="transactions")
-                measure = partial(self._create_latency_poller().run, self.publisher.take_latency)
-                tasks.create_task(supervise_watch("latency", measure, self.publisher), name="latency")
-                tasks.create_task(supervise_watch("mirror", self._watch_flows, self.publisher), name="mirror")
+    async def _start_checks(self, tasks: asyncio.TaskGroup) -> None:
+        if not self.checks_may_start.is_set():
+            from ktui.adapters.groups.snapshot import GroupsSnapshot
+
+            # Unchecked groups must not count as healthy.
+            self.publisher.take_groups(GroupsSnapshot())
+            await self.checks_may_start.wait()
+        checks = {
+            "groups": self.groups.run,
+            "transactions": self.transactions.run,
+            "latency": self._create_latency_poller().run,
+            "mirror": self._watch_flows,
+        }
+        for name, run in checks.items():
+            tasks.create_task(supervise_watch(name, run, self.publisher), name=name)
+
+    def refresh(self) -> None:
+        """Poll everything immediately, including what was denied."""
+        self.pool.gate.forget_refusals()
+        for source in self.sources:
+            source.refresh()
+        for loop in self._loops:
+            loop.refresh()
 
     def set_pace(self, pace: float) -> None:
         """Multiply every polling period by `pace`. A value of 1 restores the defaults."""

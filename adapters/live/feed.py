@@ -130,11 +130,7 @@ class Feed:
 
     def refresh(self) -> None:
         """Poll everything immediately, including what was denied."""
-        self._call_on_loop(self.cluster.pool.gate.forget_refusals)
-        for source in self.cluster.sources:
-            self._call_on_loop(source.refresh)
-        self._call_on_loop(self.cluster.groups.refresh)
-        self._call_on_loop(lambda: self.cluster.transactions.refresh())
+        self._call_on_loop(self.cluster.refresh)
 
     def retry_now(self) -> None:
         """Reconnect immediately, and retry failed authentication."""

@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.link_pool import LinkPool
 from ktui.adapters.cluster.partitions import partitions_by_leader
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.loops import PollLoop
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.log_offsets import LeaderRanges, Parts, fetch_ranges
 from ktui.adapters.groups.schedule import next_cycle_at
@@ -33,8 +34,10 @@ class _LeaderResponse(NamedTuple):
     at: float
 
 
-class OffsetRangePoller:
+class OffsetRangePoller(PollLoop):
     """A poller of the start and end offsets of all partitions."""
+
+    _tasks: asyncio.TaskGroup
 
     def __init__(
         self,
@@ -42,10 +45,13 @@ class OffsetRangePoller:
         topics: Callable[[], TopicMap],
         interval_s: float = PERIOD_S,
     ) -> None:
+        super().__init__()
         self._pool = pool
         self._topics = topics
         self._responses: dict[int, _LeaderResponse] = {}
         self._interval_s = self._period_s = interval_s
+        self._in_flight: dict[int, asyncio.Task[None]] = {}
+        self._has_polled = False
         self.silent: set[int] = set()
         """The leaders whose last request failed."""
 
@@ -63,26 +69,25 @@ class OffsetRangePoller:
 
     async def run(self) -> None:
         """Poll every leader periodically until cancelled, with at most one poll in flight per leader."""
-        in_flight: dict[int, asyncio.Task[None]] = {}
-        async with asyncio.TaskGroup() as tasks:
-            while True:
-                started_at = time.monotonic()
-                topics = self._topics()
-                leaders = await run_steps(_group_by_leader(topics))
-                self._responses = {
-                    leader: response for leader, response in self._responses.items() if leader in leaders
-                }
-                self.silent &= leaders.keys()
-                in_flight = {leader: task for leader, task in in_flight.items() if not task.done()}
-                for leader in leaders.keys() - in_flight.keys():
-                    in_flight[leader] = tasks.create_task(self._poll_leader(leader, leaders[leader]))
-                self._period_s = max(self._interval_s, topics.partition_count / PARTITIONS_PER_S)
-                await asyncio.sleep(
-                    next_cycle_at(started_at, self._period_s) - time.monotonic()
-                    if leaders
-                    else _CHECK_INTERVAL_S
-                )
-                await self._pool.gate.take_turn()
+        async with asyncio.TaskGroup() as self._tasks:
+            await self._poll_forever()
+
+    async def _step(self) -> float:
+        if self._has_polled:
+            await self._pool.gate.take_turn()
+        self._has_polled = True
+        started_at = time.monotonic()
+        topics = self._topics()
+        leaders = await run_steps(_group_by_leader(topics))
+        self._responses = {
+            leader: response for leader, response in self._responses.items() if leader in leaders
+        }
+        self.silent &= leaders.keys()
+        self._in_flight = {leader: task for leader, task in self._in_flight.items() if not task.done()}
+        for leader in leaders.keys() - self._in_flight.keys():
+            self._in_flight[leader] = self._tasks.create_task(self._poll_leader(leader, leaders[leader]))
+        self._period_s = max(self._interval_s, topics.partition_count / PARTITIONS_PER_S)
+        return next_cycle_at(started_at, self._period_s) - time.monotonic() if leaders else _CHECK_INTERVAL_S
 
     async def _poll_leader(self, leader: int, parts: Parts) -> None:
         """Fetch and store the offset ranges from one leader, or mark the leader as unresponsive."""

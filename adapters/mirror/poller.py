@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections import defaultdict
 from collections.abc import Callable, Collection
@@ -16,6 +15,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.common.loops import PollLoop
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.mirror.checkpoints import read_checkpointed
 from ktui.adapters.mirror.followers import LatestRecords, LogFollower, read_failures
@@ -35,7 +35,7 @@ _MAX_FAILING_S: Final = 30.0
 """How long a flow keeps its state while its heartbeats cannot be read, as during a leader election."""
 
 
-class FlowPoller:
+class FlowPoller(PollLoop):
     """Reads the heartbeats and task states every few seconds, and the checkpoints while a group lacks consumers."""
 
     def __init__(
@@ -44,7 +44,10 @@ class FlowPoller:
         snapshot: Callable[[], ClusterSnapshot],
         groups: Callable[[], GroupsSnapshot],
         has_masks: Callable[[], bool] = lambda: False,
+        publish: Callable[[IncomingFlows], None] = lambda flows: None,
     ) -> None:
+        super().__init__()
+        self._publish = publish
         self._has_masks = has_masks
         self._client = client
         self._snapshot = snapshot
@@ -58,18 +61,20 @@ class FlowPoller:
         self._examined_groups: set[str] = set()
         self._examined_at = -inf
 
-    async def run(self, publish: Callable[[IncomingFlows], None]) -> None:
+    async def run(self) -> None:
         """Poll until cancelled."""
-        await asyncio.sleep(_START_DELAY_S)
-        while True:
-            snapshot = self._snapshot()
-            if snapshot.is_loaded:
-                with automatic(Activity(Priority.POLLED_RECORDS)):
-                    before = self._view
-                    self._view = await self._poll(snapshot.topics)
-                if self._view is not before:
-                    publish(self._view)
-            await asyncio.sleep(PERIOD_S if snapshot.is_loaded else _START_DELAY_S)
+        await self._poll_forever(_START_DELAY_S)
+
+    async def _step(self) -> float:
+        snapshot = self._snapshot()
+        if not snapshot.is_loaded:
+            return _START_DELAY_S
+        before = self._view
+        with automatic(Activity(Priority.POLLED_RECORDS)):
+            self._view = await self._poll(snapshot.topics)
+        if self._view is not before:
+            self._publish(self._view)
+        return PERIOD_S
 
     async def _poll(self, topics: TopicMap) -> IncomingFlows:
         if topics is not self._topics:

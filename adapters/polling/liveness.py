@@ -58,15 +58,15 @@ class LivenessPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S
 
-    async def _poll_forever(self) -> None:
+    async def _poll_forever(self, delay_s: float = 0.0) -> None:
         """Probe suspects beside the polls, which a hung broker can hold up for seconds."""
         if not self.state.scope.follows_changes:
-            return await super()._poll_forever()
+            return await super()._poll_forever(delay_s)
         network = self.state.pool.network
         network.on_failure = self._on_failed_connection
         try:
             async with asyncio.TaskGroup() as tasks:
-                tasks.create_task(super()._poll_forever())
+                tasks.create_task(super()._poll_forever(delay_s))
                 while True:
                     tasks.create_task(self._probe(await self._suspects.get()))
         finally:

@@ -1,11 +1,11 @@
-"""The base class of all pollers, which handles scheduling and failures, and the state that they share."""
+"""The base class of the metadata pollers, which handles scheduling and failures, and the state that they share."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
 import time
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import field
 from math import ceil, inf
@@ -23,6 +23,7 @@ from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, 
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.common.loops import PollLoop
 from ktui.adapters.polling.log_coverage import LogCoverage
 from ktui.adapters.polling.scope import LIVE, Scope
 from ktui.frozen import mutable
@@ -36,6 +37,7 @@ LATE_S: Final = 0.1
 """The tolerance for a poll that starts late on a busy event loop."""
 QUICK_TIMEOUT_S: Final = 2.0
 """The timeout for a request that a node serves from memory."""
+_MIN_PAUSE_S: Final = 0.02
 
 
 @mutable
@@ -227,7 +229,7 @@ class PollState:
         )
 
 
-class Poller(ABC):
+class Poller(PollLoop):
     """The base class for a periodic request whose failures are reported as faults."""
 
     what: str
@@ -239,10 +241,13 @@ class Poller(ABC):
     """Whether to poll again after a success without being hurried."""
 
     def __init__(self, state: PollState) -> None:
+        super().__init__()
         self.state = state
         self.first_round = asyncio.Event()
-        self._hurry = asyncio.Event()
         self._next_poll_done = asyncio.Event()
+        self._waiting: list[asyncio.Event] = []
+        """The events of the `poll_again` calls that the current poll serves."""
+        self._has_retried = False
         self.last_poll_failed = False
 
     @abstractmethod
@@ -264,10 +269,6 @@ class Poller(ABC):
         if self.state.log.is_live:
             self.first_round.set()
 
-    def hurry(self) -> None:
-        """Poll again now instead of waiting for the interval."""
-        self._hurry.set()
-
     async def poll_again(self) -> None:
         """Have `run` start another poll now, and wait until that has succeeded or failed."""
         self._hurry.set()
@@ -283,58 +284,43 @@ class Poller(ABC):
         is_exempt = self.is_vital or not self.state.scope.follows_changes
         activity = Activity(Priority.EXEMPT if is_exempt else Priority.NORMAL)
         activity.grant_turn()
+        self._has_retried = False
         with automatic(activity):
             await self._poll_forever()
 
-    async def _poll_forever(self) -> None:
-        has_failed = False
-        waiting: list[asyncio.Event] = []
-        while True:
-            started = time.monotonic()
-            self._hurry.clear()
-            waiting.append(self._next_poll_done)
-            self._next_poll_done = asyncio.Event()
-            if self.is_covered:
-                self.last_poll_failed = False
-                self.on_covered()
-                _release(waiting)
-                await self._sleep_unless_hurried(self.period_s())
-                continue
-            try:
-                await self.poll()
-            except AdapterError as error:
-                if isinstance(error, NoResponseError) and not has_failed:
-                    has_failed = True
-                    continue
-                self.last_poll_failed = True
-                self.on_failure(error)
-            else:
-                has_failed = self.last_poll_failed = False
-                self.state.clear_fault(self.what, self.where)
-                if not self.repeats:
-                    self.first_round.set()
-                    _release(waiting)
-                    await self._hurry.wait()
-            _release(waiting)
-            self.first_round.set()
-            if not self.is_vital:
-                await self.state.pool.gate.take_turn()
-            await self._sleep_unless_hurried(
-                next_poll_time(started, self.period_s() * self.state.pace) - time.monotonic()
-            )
-
-    async def _sleep_unless_hurried(self, seconds: float) -> None:
-        """Sleep for `seconds` (at least 20 ms), or until `hurry` is called."""
+    async def _step(self) -> float:
+        started = time.monotonic()
+        self._waiting.append(self._next_poll_done)
+        self._next_poll_done = asyncio.Event()
+        if self.is_covered:
+            self.last_poll_failed = False
+            self.on_covered()
+            self._release_waiting()
+            return max(self.period_s(), _MIN_PAUSE_S)
         try:
-            async with asyncio.timeout(max(seconds, 0.02)):
-                await self._hurry.wait()
-        except TimeoutError:
-            return
+            await self.poll()
+        except AdapterError as error:
+            if isinstance(error, NoResponseError) and not self._has_retried:
+                self._has_retried = True
+                return 0.0
+            self.last_poll_failed = True
+            self.on_failure(error)
+        else:
+            self._has_retried = self.last_poll_failed = False
+            self.state.clear_fault(self.what, self.where)
+        self._release_waiting()
+        self.first_round.set()
+        if not self.repeats and not self.last_poll_failed:
+            await self._hurry.wait()
+        if not self.is_vital:
+            await self.state.pool.gate.take_turn()
+        return max(
+            next_poll_time(started, self.period_s() * self.state.pace) - time.monotonic(), _MIN_PAUSE_S
+        )
 
-
-def _release(waiting: list[asyncio.Event]) -> None:
-    while waiting:
-        waiting.pop().set()
+    def _release_waiting(self) -> None:
+        while self._waiting:
+            self._waiting.pop().set()
 
 
 def next_poll_time(started: float, period_s: float) -> float:

@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple
@@ -19,6 +18,7 @@ from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.loops import PollLoop
 from ktui.adapters.transactions.examination import examine, listed_by_coordinators, unexamined
 from ktui.adapters.transactions.model import (
     NOT_SCANNED,
@@ -60,7 +60,7 @@ class _Held(NamedTuple):
     """Whether an earlier scan saw the same last stable offset."""
 
 
-class TransactionPoller:
+class TransactionPoller(PollLoop):
     """A scanner for open transactions that remembers how long each partition has been held back."""
 
     def __init__(
@@ -71,6 +71,7 @@ class TransactionPoller:
         *,
         timeout_s: float,
     ) -> None:
+        super().__init__()
         self.pace = 1.0
         """The factor for the polling period. Values below 1 have no effect."""
         self._pool = pool
@@ -84,20 +85,21 @@ class TransactionPoller:
         self._scanned_at = -inf
         """The `time.monotonic()` at which the latest scan ended."""
         self._lock = asyncio.Lock()
-        self._wake = asyncio.Event()
 
     async def run(self) -> None:
         """Scan periodically until cancelled."""
-        while True:
-            self._wake.clear()
-            with suppress(TimeoutError):
-                async with asyncio.timeout(min(PERIOD_S, max(START_DELAY_S, self._due_in_s()))):
-                    await self._wake.wait()
-            snapshot = self._snapshot()
-            is_readable = snapshot.is_loaded and snapshot.brokers_loaded and not snapshot.is_unanswered
-            if is_readable and self._due_in_s() <= 0 and not self._lock.locked():
-                await self._pool.gate.take_turn()
-                await self.scan(only_suspects=True)
+        await self._poll_forever(self._pause_s())
+
+    async def _step(self) -> float:
+        snapshot = self._snapshot()
+        is_readable = snapshot.is_loaded and snapshot.brokers_loaded and not snapshot.is_unanswered
+        if is_readable and self._due_in_s() <= 0 and not self._lock.locked():
+            await self._pool.gate.take_turn()
+            await self.scan(only_suspects=True)
+        return self._pause_s()
+
+    def _pause_s(self) -> float:
+        return min(PERIOD_S, max(START_DELAY_S, self._due_in_s()))
 
     def _due_in_s(self) -> float:
         return self._scanned_at + PERIOD_S * max(1.0, self.pace) - time.monotonic()
@@ -106,7 +108,7 @@ class TransactionPoller:
         """Scan again now if the latest scan found anything, which a change may have ended."""
         if self._latest.transactions:
             self._scanned_at = -inf
-            self._wake.set()
+            self.hurry()
 
     async def scan(
         self, topics: Collection[str] | None = None, *, only_suspects: bool = False

@@ -70,6 +70,7 @@ class SlowZooKeeper:
 def open_fake_cluster(cluster: Any) -> OpenCluster:
     changed = asyncio.Event()
     cluster.publisher = StatePublisher(lambda cluster_state: changed.set())
+    cluster._loops = []
     cluster.run = lambda **wanted: LiveCluster.run(cluster, **wanted)
     return OpenCluster(cluster, changed)
 

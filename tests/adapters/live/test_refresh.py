@@ -1,0 +1,71 @@
+"""A refresh reaches every poller of a live cluster."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import time
+from collections import Counter
+from dataclasses import replace
+from pathlib import Path
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from ktui import adapters
+from ktui.adapters.common.loops import PollLoop
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.connectors.worker import ConnectWorker
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.transactions.poller import TransactionPoller
+from tests.support.network.simulated_cluster import SimulatedCluster
+
+START_UP_S = 5.0
+"""The simulated time from which only a refresh starts a poll."""
+OUTSIDE_THE_POLL_SOURCE = {
+    "ConnectorPoller",
+    "FlowPoller",
+    "GroupPoller",
+    "LatencyPoller",
+    "TransactionPoller",
+}
+
+
+def test_refresh_makes_every_poller_poll_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    polls = Counter[str]()
+    sleep = PollLoop._sleep_unless_hurried
+
+    async def sleep_until_hurried(loop: PollLoop, seconds: float) -> None:
+        await sleep(loop, seconds if time.monotonic() + seconds < START_UP_S else 3_600)
+        polls[type(loop).__name__] += 1
+
+    monkeypatch.setattr(PollLoop, "_sleep_unless_hurried", sleep_until_hurried)
+    monkeypatch.setattr(ConnectWorker, "connectors", AsyncMock(return_value=()))
+    brokers = SimulatedCluster(round_trip_s=0.01)
+
+    async def scenario() -> None:
+        cluster = make_cluster(replace(brokers.target, connect=(WebAddress("http://127.0.0.1:1"),)))
+        running = asyncio.create_task(cluster.run(with_groups=True, with_connectors=True))
+        await asyncio.sleep(30)
+        pollers = {type(loop).__name__ for loop in cluster._loops}
+        assert pollers > {*OUTSIDE_THE_POLL_SOURCE, "BrokersPoller", "RatesPoller"}
+        found = Mock(transactions=["open"])
+        monkeypatch.setattr(cluster.transactions, "_latest", found)  # Otherwise, it sees no reason to scan.
+        monkeypatch.setattr(TransactionPoller, "scan", AsyncMock())
+        polls.clear()
+        await asyncio.sleep(1)
+        assert not polls
+        cluster.refresh()
+        await asyncio.sleep(0.001)
+        assert polls.keys() == pollers - {"EachControllerPoller"}  # It waits for an unhealthy quorum.
+        running.cancel()
+        await asyncio.wait([running])
+        await cluster.close()
+        assert not cluster._loops
+
+    brokers.run(scenario(), monkeypatch)
+
+
+def test_no_poller_has_a_loop_of_its_own() -> None:
+    sources = (path.read_text() for path in Path(adapters.__file__).parent.rglob("*.py"))
+    assert [name for text in sources for name in re.findall(r"^class (\w+Poller):", text, re.MULTILINE)] == []
