@@ -14,7 +14,7 @@ import pytest
 from textual._time import get_time
 
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.login_backoff import LoginBackoff
+from ktui.adapters.common.backoff import LoginBackoff
 from tests.support import other_work
 from tests.support.patience import PATIENCE_S, PROCESS_PATIENCE_S
 from tests.support.virtual_clock import real_monotonic, real_sleep

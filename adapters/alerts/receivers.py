@@ -22,8 +22,8 @@ from urllib.parse import SplitResult, unquote, urlsplit
 
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.payloads import alert_document, alertmanager_payload, webhook_document
+from ktui.adapters.common.backoff import LoginBackoff
 from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.common.login_backoff import LoginBackoff
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress, parse_web_address
 from ktui.adapters.http.client import HttpClient

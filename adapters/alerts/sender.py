@@ -17,16 +17,16 @@ from ktui.adapters.alerts.payloads import fingerprint
 from ktui.adapters.alerts.receivers import AlertDeliveryError, AlertRejectedError, Receiver
 from ktui.adapters.alerts.tracker import AlertEntry, AlertTracker, Receipt
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.problems.model import Severity
 
 REPEAT_S: Final = 60.0
 """The interval for resending all alerts, because a restarted Alertmanager has lost them."""
 REPEAT_RESOLVED_S: Final = 300.0
 """How long a resolution is resent, as the Alerts API expects: Alertmanager may restart before forwarding it."""
-INITIAL_BACKOFF_S: Final = 1.0
-MAX_BACKOFF_S: Final = 30.0
-MAX_REJECTED_BACKOFF_S: Final = 300.0
-"""The longest backoff after a rejection, since the receiver may count failed authentication attempts."""
+BACKOFF: Final = Backoff(1.0, 30.0)
+_BACKOFF_AFTER_REJECTION: Final = Backoff(1.0, 300.0)
+"""This grows further, since the receiver may count failed authentication attempts."""
 MAX_REJECTIONS_PER_ROUND: Final = 3
 """The limit of rejections per round. One rejected alert blocks no others, and a bad token is not tried for all."""
 _MAX_THROTTLED_ROUNDS: Final = 2
@@ -35,9 +35,9 @@ SHUTDOWN_WAIT_S: Final = 3.0
 """How long the watcher waits at shutdown for an alert in flight, which it would otherwise send again."""
 
 
-def _max_backoff_s(error: AlertDeliveryError) -> float:
+def _backoff_for(error: AlertDeliveryError) -> Backoff:
     is_rejection = isinstance(error, AlertRejectedError) and error.retry_after_s is None
-    return MAX_REJECTED_BACKOFF_S if is_rejection else MAX_BACKOFF_S
+    return _BACKOFF_AFTER_REJECTION if is_rejection else BACKOFF
 
 
 class AlertSender:
@@ -74,22 +74,21 @@ class AlertSender:
 
     async def run(self) -> None:
         """Deliver alerts until cancelled, with exponential backoff after rounds that deliver nothing."""
-        backoff_s = INITIAL_BACKOFF_S
+        backoff_s = 0.0
         while True:
             self._woken.clear()
             try:
                 await self.deliver()
             except AlertDeliveryError as error:
                 self._log_status_change(str(error))
-                wait_s = INITIAL_BACKOFF_S if any(self._accepted) else min(backoff_s, _max_backoff_s(error))
-                backoff_s = 2 * wait_s
+                wait_s = backoff_s = _backoff_for(error).after(0.0 if any(self._accepted) else backoff_s)
                 if error.retry_after_s is not None:  # New alerts must wait for a rate limit, too.
                     await asyncio.sleep(max(wait_s, error.retry_after_s))
                     continue
             else:
                 self._log_status_change(None)
                 wait_s = REPEAT_S
-                backoff_s = INITIAL_BACKOFF_S
+                backoff_s = 0.0
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(wait_s):
                     await self._woken.wait()

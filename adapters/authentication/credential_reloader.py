@@ -11,8 +11,8 @@ from typing import Final
 from ktui.adapters.authentication.credential_files import credential_file_digest
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.backoff import Clock
 from ktui.adapters.common.concurrency import shielded
-from ktui.adapters.common.login_backoff import Clock
 
 RELOAD_INTERVAL_S: Final = 5.0
 """The minimum time between two reloads."""

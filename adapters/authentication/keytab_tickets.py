@@ -16,8 +16,8 @@ from typing import Final
 
 from ktui.adapters.authentication.credential_files import file_digest
 from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
+from ktui.adapters.common.backoff import Clock
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.common.login_backoff import Clock
 
 _REFRESH_FRACTION: Final = 0.8
 """The share of a ticket's lifetime after which it is replaced, as in Java's client."""

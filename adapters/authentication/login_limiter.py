@@ -13,13 +13,13 @@ from contextvars import ContextVar
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.backoff import MAX_LOGIN_ATTEMPTS, Clock, LoginBackoff
 from ktui.adapters.common.errors import (
     AuthenticationBackoffError,
     AuthenticationError,
     ConnectStep,
     FailureKind,
 )
-from ktui.adapters.common.login_backoff import MAX_LOGIN_ATTEMPTS, Clock, LoginBackoff
 
 TURN_TIMEOUT_S: Final = 2.0
 """The longest time that a broker which hangs during authentication delays the others."""

@@ -13,8 +13,8 @@ from ktui.adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
 from ktui.adapters.authentication.security import Security, TlsSettings
 from ktui.adapters.authentication.tls import create_ssl_context
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.backoff import Clock
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.login_backoff import Clock
 
 _Loaded = tuple[TlsSettings, ssl.SSLContext]
 log = logging.getLogger(__name__)

@@ -28,6 +28,7 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.offset_account import OffsetAccount
 from ktui.adapters.records.reading.budget import BandwidthLimiter
@@ -90,10 +91,9 @@ class Download:
 
         The partitions take turns, so that the oldest records of each are saved before retention reaches them.
         """
-        clock = asyncio.get_running_loop().time
         total = sum(self._ends) - self._start_total
         queue = deque(index for index, end in enumerate(self._ends) if self._positions[index] < end)
-        deadline = None
+        stall: Attempts | None = None
         partition_bytes = min(_PARTITION_BYTES, limiter.partition_bytes)
         while queue:
             await limiter.ready()
@@ -107,10 +107,12 @@ class Download:
             queue.extend(index for index in turn if self._positions[index] < self._ends[index])
             progress(total - self._remaining(), total)
             if any(self._positions[index] > offset for index, offset in offsets.items()):
-                deadline = None
-            elif clock() < (deadline := deadline or clock() + stall_s):
-                await asyncio.sleep(_STALL_PAUSE_S)  # A new leader's high watermark can lag briefly.
-            else:
+                stall = None
+                continue
+            stall = stall or Attempts(
+                stall_s, _STALL_PAUSE_S
+            )  # A new leader's high watermark can lag briefly.
+            if not await stall.pause():
                 where = f"offset {offsets[turn[0]]:,} of partition {turn[0]}"
                 raise NoResponseError(f"the broker returned no records for {where} within {stall_s:g}s")
 

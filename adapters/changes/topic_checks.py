@@ -61,7 +61,7 @@ async def check_topic_unchanged(
     Several brokers are queried, because one may lag. Raises RequestError if the topic was deleted or recreated,
     or if the brokers do not agree in time.
     """
-    deadline = patience.deadline()
+    attempts = patience.attempts()
     while True:
         try:
             views = await admin.describe_on_brokers(name)
@@ -73,7 +73,7 @@ async def check_topic_unchanged(
             raise _topic_missing_error(name)
         if len(reported) == len(views) and not others:
             return
-        if len(others) == len(reported) or not await patience.pause(deadline):
+        if len(others) == len(reported) or not await attempts.pause():
             raise (
                 topic_recreated_error(name, topic_id, others[0]) if others else _brokers_disagree_error(name)
             )

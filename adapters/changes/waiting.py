@@ -5,10 +5,7 @@ Only the state that a server reports counts, never the response to the change al
 
 from __future__ import annotations
 
-import asyncio
-import time
 from collections.abc import Awaitable, Callable, Collection
-from dataclasses import replace
 from functools import partial
 from typing import Final, TypeVar
 
@@ -19,7 +16,9 @@ from ktui.adapters.changes.validate_only import might_apply_validation
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.loops import Attempts
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -35,17 +34,12 @@ class WaitPolicy:
     wait_s: float = 15.0
     poll_s: float = 0.2
 
-    def deadline(self) -> float:
-        """Return the monotonic time at which a wait that starts now times out."""
-        return time.monotonic() + self.wait_s
-
-    async def pause(self, deadline: float) -> bool:
-        """Sleep until the next poll and return True, or return False if the deadline has passed."""
-        remaining = deadline - time.monotonic()
-        if remaining <= 0:
-            return False
-        await asyncio.sleep(min(self.poll_s, remaining))
-        return True
+    def attempts(self, *, wait_factor: float = 1.0, backs_off: bool = False) -> Attempts:
+        """Return the polls of a wait that starts now. With `backs_off`, the pauses grow."""
+        backoff = Backoff(self.poll_s, self.poll_s * _MAX_BACKOFF_INTERVALS, _BACKOFF_FACTOR)
+        return Attempts(
+            wait_factor * self.wait_s, backoff.delay_s if backs_off else self.poll_s, ends_on_time=True
+        )
 
     async def poll_until(
         self, read: Callable[[], Awaitable[T]], is_over: Callable[[T], bool], *, backs_off: bool = False
@@ -53,15 +47,11 @@ class WaitPolicy:
         """Call `read` repeatedly until `is_over` accepts its result or the wait times out, and return the last
         result. With `backs_off`, the pauses grow.
         """
-        deadline = self.deadline()
-        policy = self
-        while True:
+        async for _ in self.attempts(backs_off=backs_off):
             status = await read()
-            if is_over(status) or not await policy.pause(deadline):
-                return status
-            if backs_off:
-                poll_s = min(policy.poll_s * _BACKOFF_FACTOR, self.poll_s * _MAX_BACKOFF_INTERVALS)
-                policy = replace(self, poll_s=poll_s)
+            if is_over(status):
+                break
+        return status
 
 
 @frozen

@@ -71,6 +71,7 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.common.steps import run_steps
 
 K = TypeVar("K")
@@ -573,21 +574,17 @@ async def _retry(
     attempt: Callable[[int], Awaitable[T]], moved: frozenset[int], within_s: float, *, reconnects: bool = True
 ) -> T:
     """Repeat a request while it is rejected with one of the `moved` codes or, with `reconnects`, cannot be sent."""
-    loop = asyncio.get_running_loop()
-    deadline = loop.time() + within_s
-    number = 0
+    attempts = Attempts(within_s, pause_s)
     while True:
         try:
-            response = await attempt(number)
+            response = await attempt(attempts.retries)
         except AdapterError as error:
             is_moved = isinstance(error, RequestError) and error.code in moved
-            if loop.time() >= deadline or not (is_moved or (reconnects and was_not_sent(error))):
+            if not (is_moved or (reconnects and was_not_sent(error))) or not await attempts.pause():
                 raise
         else:
-            if loop.time() >= deadline or not was_rejected(response, moved):
+            if not was_rejected(response, moved) or not await attempts.pause():
                 return response
-        await asyncio.sleep(pause_s(number))
-        number += 1
 
 
 async def _list_offsets(

@@ -10,7 +10,6 @@ batches without a wait.
 
 from __future__ import annotations
 
-import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, NamedTuple
@@ -20,6 +19,7 @@ from ktui.adapters.client.fetching.record_set import RecordSet
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.loops import Attempts
 
 Pace = Callable[[int], Awaitable[None]]
 """A function that counts the bytes of a response, and returns when the next fetch may be sent."""
@@ -140,10 +140,9 @@ async def wait_for_held_back(
         committed.update({index: one.committed for index, one in inspections.items()})
         return {index: one.blocked_at for index, one in inspections.items() if one.blocked_at is not None}
 
-    clock = asyncio.get_running_loop().time
     held = dict(held_back)
     blocked = await find_blocked(held)
-    deadline = clock() + wait_s
+    attempts = Attempts(wait_s, _POLL_INTERVAL_S)
     while blocked:
         for partition, stable in (await reader.list_offsets(blocked, OffsetSpec.LATEST)).items():
             if isinstance(stable, int) and stable > held[partition].start:
@@ -152,9 +151,8 @@ async def wait_for_held_back(
         freed = {partition: held[partition] for partition, at in blocked.items() if at not in held[partition]}
         blocked = {partition: at for partition, at in blocked.items() if partition not in freed}
         blocked |= await find_blocked(freed)
-        if not blocked or clock() >= deadline:
+        if not blocked or not await attempts.pause():
             break
-        await asyncio.sleep(_POLL_INTERVAL_S)
     return {
         partition: StableEnd(offsets.start, partition in blocked, committed.get(partition))
         for partition, offsets in held.items()

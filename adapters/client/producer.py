@@ -38,6 +38,7 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
+from ktui.adapters.common.loops import Attempts
 
 T = TypeVar("T")
 TRANSACTION_TIMEOUT: Final = timedelta(seconds=30)
@@ -361,17 +362,13 @@ class Producer:
 
     async def _retry(self, request: Callable[[], Awaitable[T]]) -> T:
         """Repeat a request while it fails with a temporary error. All coordinator requests are safe to repeat."""
-        loop = asyncio.get_running_loop()
-        deadline = loop.time() + self._retry_s
-        attempt = 0
+        attempts = Attempts(self._retry_s, pause_s)
         while True:
             try:
                 return await request()
             except AdapterError as error:
-                if not may_repeat_read(error) or loop.time() >= deadline:
+                if not may_repeat_read(error) or not await attempts.pause():
                     raise
-            await asyncio.sleep(pause_s(attempt))
-            attempt += 1
 
 
 async def _request_producer_id(

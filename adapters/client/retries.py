@@ -12,6 +12,7 @@ from typing import Final
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthenticationError,
@@ -28,8 +29,7 @@ COORDINATOR_MOVED: Final = frozenset(
 )
 MAY_FOLLOW_APPEND: Final = frozenset({ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR})
 """A coordinator also returns these for a change that it has appended but not replicated. It may still take effect."""
-_FIRST_PAUSE_S: Final = 0.02
-_MAX_PAUSE_S: Final = 0.3
+_BACKOFF: Final = Backoff(0.02, 0.3)
 
 
 @frozen
@@ -52,7 +52,7 @@ BRIEF_RETRY: Final = RetryPolicy(2.0)
 
 def pause_s(attempt: int) -> float:
     """Return the time to wait after this many earlier retries. The first retry does not wait."""
-    return min(_FIRST_PAUSE_S * (1 << min(attempt - 1, 16)), _MAX_PAUSE_S) if attempt else 0.0
+    return _BACKOFF.delay_s(attempt - 1) if attempt else 0.0
 
 
 def was_not_sent(error: AdapterError) -> bool:

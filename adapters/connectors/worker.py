@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 import json
 import re
-import time
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
@@ -25,6 +24,7 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
@@ -234,14 +234,14 @@ class ConnectWorker:
         """Send a request, retrying briefly during a rebalance, which is usually short and means that nothing
         was changed.
         """
-        deadline = time.monotonic() + min(_REBALANCE_TIMEOUT_S, self._timeout_s / 2)
-        while True:
+        for _ in Attempts(min(_REBALANCE_TIMEOUT_S, self._timeout_s / 2), _RETRY_INTERVAL_S):
             try:
                 return self._rest.request(method, path, body)
             except RequestError as error:
-                if error.name != REBALANCING or time.monotonic() > deadline:
-                    raise error if body is None else self._mask_error(error, body) from None
-            time.sleep(_RETRY_INTERVAL_S)
+                failure = error
+                if error.name != REBALANCING:
+                    break
+        raise failure if body is None else self._mask_error(failure, body) from None
 
     def _mask_error(self, error: RequestError, body: Secret) -> RequestError:
         """Return a copy of the error with the request's secrets masked, because workers quote rejected values."""

@@ -25,6 +25,7 @@ from ktui.adapters.client.retries import pause_s
 from ktui.adapters.cluster.coordinator_partition import probe_names
 from ktui.adapters.common.concurrency import gather_all, in_background, shielded
 from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.groups.coverage import Coverage, read_coverage
 from ktui.adapters.groups.listed_groups import ListedGroups, is_loading_error
 from ktui.adapters.groups.model import GroupListing
@@ -75,7 +76,7 @@ class GroupDirectory:
         self._responses: dict[int, _Response] = {}
         self._errors: dict[int, AdapterError] = {one: NoResponseError(_TIMED_OUT) for one in self._brokers}
         self._may_probe: dict[int, bool] = {}
-        self._attempts = count()
+        self._retries = count()
         self._result: ListedGroups | None = None
 
     async def list_unverified(self) -> ListedGroups:
@@ -87,7 +88,7 @@ class GroupDirectory:
 
     async def find(self, names: Collection[str]) -> ListedGroups:
         """List the groups, and prove the absence of those named ones that are missing, or wait for them to load."""
-        deadline = asyncio.get_running_loop().time() + self._client.timeout_s
+        attempts = self._start_attempts()
         listed = await self.list_unverified()
         missing = [name for name in names if name not in listed.groups]
         if not missing:
@@ -100,13 +101,13 @@ class GroupDirectory:
                 await self._list(broker, partial(_list_between_probes, broker, probed))
 
         await gather_all(list_again(broker, False) for broker in self._responses.copy())
-        while any(map(self.result.is_loading, missing)) and await self._wait_for_load(deadline):
+        while any(map(self.result.is_loading, missing)) and await self._wait_for_load(attempts):
             await gather_all(list_again(broker, True) for broker in self._responsive())
         return self._settle(missing)
 
     async def read(self, on_listed: OnListed | None = None) -> ListedGroups:
         """List the groups, and prove that no partition was left out, or wait for it to load."""
-        deadline = asyncio.get_running_loop().time() + self._client.timeout_s
+        attempts = self._start_attempts()
 
         async def send(broker: int, probes_all: bool, link: Link) -> _Response:
             if self._coverage is None and current_activity() is None:
@@ -127,7 +128,7 @@ class GroupDirectory:
         with in_background(self._read_coverage()) as reading_coverage:
             await gather_all(self._list(one, partial(send, one, False)) for one in self._brokers)
             await reading_coverage
-        while self._is_any_loading() and await self._wait_for_load(deadline):
+        while self._is_any_loading() and await self._wait_for_load(attempts):
             await gather_all(self._list(one, partial(send, one, True)) for one in self._responsive())
         return self._settle(self._partition_names())
 
@@ -237,7 +238,11 @@ class GroupDirectory:
     def _is_any_loading(self) -> bool:
         return bool(self.result.unloaded) or any(map(is_loading_error, self._errors.values()))
 
-    async def _wait_for_load(self, deadline: float) -> bool:
+    def _start_attempts(self) -> Attempts:
+        """Start the timeout of one call. The pauses keep growing across calls."""
+        return Attempts(self._client.timeout_s, lambda _: pause_s(next(self._retries)))
+
+    async def _wait_for_load(self, attempts: Attempts) -> bool:
         """Wait until another listing is worthwhile, and return False if the time is up first.
 
         This sends only probes, which are much smaller than a listing. They go to every broker, because the leader
@@ -257,8 +262,7 @@ class GroupDirectory:
             else:
                 loaded.update(name for name in names if probes[name] is Probe.LOADED)
 
-        while asyncio.get_running_loop().time() < deadline:
-            await asyncio.sleep(pause_s(next(self._attempts)))
+        while await attempts.pause():
             await gather_all(map(probe, filter(self._is_allowed, self._responsive())))
             if loaded == unloaded or self.result.unloaded != unloaded:
                 return True

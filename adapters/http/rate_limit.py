@@ -10,12 +10,13 @@ from collections.abc import Callable
 from functools import cache
 from typing import Final, TypeVar
 
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.http.errors import HttpError, Outcome
 
 T = TypeVar("T")
 
 MAX_RETRY_AFTER_S: Final = 300.0
-_FIRST_PAUSE_S: Final = 0.25
+_BACKOFF: Final = Backoff(0.25)
 """The shortest wait after a 429. It doubles with each attempt, because `Retry-After` may be absent or zero."""
 
 
@@ -60,7 +61,7 @@ class RateLimit:
             except HttpError as error:
                 if error.outcome is not Outcome.THROTTLED:
                     raise
-                self._pause_for(max(error.retry_after_s, _FIRST_PAUSE_S * 2**attempt), error.copy())
+                self._pause_for(max(error.retry_after_s, _BACKOFF.delay_s(attempt)), error.copy())
         raise AssertionError("the loop is endless")
 
     def _wait(self, deadline: float) -> None:

@@ -19,6 +19,7 @@ from typing import Final, Protocol
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.common.gc_tuning import (
     CONSOLE_MIN_OBJECTS_TO_FREEZE,
     freeze_allocations,
@@ -345,9 +346,8 @@ class StatePublisher(SnapshotPublisher):
         self._next_at = loop.time() + BATCH_S
         if not is_complete and self._resync_timer is None:
             has_failed_again = loop.time() - self._resynced_at < MAX_RESYNC_DELAY_S
-            self._resync_delay_s = (
-                min(2 * self._resync_delay_s, MAX_RESYNC_DELAY_S) if has_failed_again else RESYNC_DELAY_S
-            )
+            backoff = Backoff(RESYNC_DELAY_S, MAX_RESYNC_DELAY_S)
+            self._resync_delay_s = backoff.after(self._resync_delay_s if has_failed_again else 0.0)
             self._resync_timer = loop.call_later(self._resync_delay_s, self._resync)
         self._schedule_timeline_flush()
         self._schedule_problem_check()

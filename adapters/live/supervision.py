@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import random
 import time
 from collections.abc import Awaitable, Callable
 from typing import Final
@@ -12,6 +11,7 @@ from typing import Final
 from ktui.adapters.client.connections.gate.activity import automatic
 from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
 from ktui.adapters.cluster.source import ClusterSource, EventSink
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.common.errors import AdapterError
 
 log = logging.getLogger(__name__)
@@ -51,7 +51,8 @@ async def _keep_running(
 
     `report` receives the reason after each failure, and None before each restart. All requests count as automatic.
     """
-    delay_s = pause_s
+    backoff = Backoff(pause_s, MAX_RESTART_DELAY_S, jitter=0.2)
+    restarts = 0
     while True:
         started = time.monotonic()
         try:
@@ -65,8 +66,8 @@ async def _keep_running(
             log.exception("%s failed", name)
             reason = f"unexpected {type(error).__name__}; see the log"
         if time.monotonic() - started > MAX_RESTART_DELAY_S:
-            delay_s = pause_s
+            restarts = 0
         report(reason)
-        await asyncio.sleep(delay_s * random.uniform(0.8, 1.2))
-        delay_s = min(delay_s * 2, MAX_RESTART_DELAY_S)
+        await asyncio.sleep(backoff.delay_s(restarts))
+        restarts += 1
         report(None)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import random
 import time
 from collections.abc import Collection, Sequence
 from contextlib import suppress
@@ -15,6 +14,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp, TopicsReplaced
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.common.concurrency import in_background
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError, RequestError
 from ktui.adapters.common.gc_tuning import freeze_loaded_objects
@@ -35,8 +35,7 @@ FALLBACK_AFTER_S: Final = 3.0
 """The time without a response before falling back to polling. A leader change takes less."""
 _FIRST_RESPONSE_FRACTION: Final = 0.3
 """The part of a long timeout that is spent waiting for the first controller."""
-MIN_BACKOFF_S: Final = 0.25
-MAX_BACKOFF_S: Final = 10.0
+_BACKOFF: Final = Backoff(0.25, 10.0, jitter=0.2)
 REFUSED_BACKOFF_S: Final = 30.0
 GC_FREEZE_DELAY_S: Final = 1.0
 """The delay after a load before its objects are excluded from garbage collection."""
@@ -66,7 +65,7 @@ class MetadataLogSource:
         """The causes that were logged since the log was last live."""
         self._fault: str | None = None
         self._unreadable_warning: str | None = None
-        self._backoff_s = MIN_BACKOFF_S
+        self._retries = 0
         self._wakeup = asyncio.Event()
         self._must_report_all = False
         self._has_caught_up = asyncio.Event()
@@ -123,8 +122,9 @@ class MetadataLogSource:
                 await self._sleep(REFUSED_BACKOFF_S)
             except AdapterError as error:
                 self._handle_failure(error)
-                await self._sleep(self._backoff_s * random.uniform(0.8, 1.2))
-                self._backoff_s = min(self._backoff_s * 2, self._max_backoff_s())
+                await self._sleep(_BACKOFF.delay_s(self._retries))
+                # The delay stays short while ktui waits for a new leader, before it falls back to polling.
+                self._retries = 0 if self._fault is None else self._retries + 1
 
     def set_visible_topics(self, topics: Collection[str]) -> None:
         """Do nothing, because the log reports changes to all topics immediately."""
@@ -184,7 +184,7 @@ class MetadataLogSource:
         """Reset the backoff, clear any reported failure, and mark the log as live."""
         self._caught_up_at = time.monotonic()
         self._has_caught_up.set()
-        self._backoff_s = MIN_BACKOFF_S
+        self._retries = 0
         self._logged_failures.clear()
         if self._fault is not None:
             self._fault = None
@@ -213,10 +213,6 @@ class MetadataLogSource:
             message = f"{reason}; polling the brokers instead"
             self._sink([SourceState(self._stamp(), WHAT, WHERE, message, blocks=True)])
         self._poll_state.log.set_state(LogState.STALE)
-
-    def _max_backoff_s(self) -> float:
-        """Return the backoff limit, which stays short while waiting for a new leader before falling back."""
-        return MAX_BACKOFF_S if self._fault is not None else MIN_BACKOFF_S
 
     async def _sleep(self, seconds: float) -> None:
         """Sleep for `seconds`, or until `refresh` is called."""

@@ -10,7 +10,6 @@ from collections.abc import Awaitable, Callable, Collection, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import AnyLink, NodeLink
@@ -34,6 +33,7 @@ from ktui.adapters.cluster.model import (
     Mode,
 )
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.backoff import ReconnectBackoff
 from ktui.adapters.common.errors import (
     AdapterError,
     ClusterMismatchError,
@@ -97,7 +97,9 @@ class BrokersPoller(Poller):
         self._next_header = next_header
         self._last_response: ClusterDescription | None = None
         self._described_at = 0.0
-        self._fenced_backoffs: defaultdict[int, Backoff] = defaultdict(partial(Backoff, time.monotonic))
+        self._fenced_backoffs: defaultdict[int, ReconnectBackoff] = defaultdict(
+            partial(ReconnectBackoff, time.monotonic)
+        )
         self._absent_at: dict[int, float] = {}
         """The start of the last poll that found each broker out of the cluster."""
 

@@ -22,6 +22,7 @@ from ktui.adapters.client.requests.reassignments import list_reassignments
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
 from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode, broker_location
 from ktui.adapters.cluster.stale_sizes import LOG_DIRS
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -165,7 +166,9 @@ class EachBrokerPoller(Poller):
         before = set(self._silent)
         await asyncio.gather(*(self._poll_and_record(broker, semaphore) for broker in due))
         self._silent.intersection_update(up)
-        self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else RETRY_INTERVAL_S
+        self._retry_interval_s = Backoff(RETRY_INTERVAL_S).after(
+            self._retry_interval_s if self._silent == before else 0.0
+        )
         self.state.clear_faults_except(self.what, [broker_location(broker) for broker in up])
 
     async def _poll_and_record(self, broker: int, semaphore: asyncio.Semaphore) -> None:

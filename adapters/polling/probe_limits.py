@@ -6,11 +6,12 @@ from dataclasses import field
 from math import inf
 from typing import Final
 
+from ktui.adapters.common.backoff import Backoff
 from ktui.frozen import mutable
 
 MIN_INTERVAL_S: Final = 1.0
-_MAX_BACKOFF_S: Final = 120.0
-"""This exceeds the pool's idle timeout, so that the end of one probe's connection cannot keep causing the next."""
+_BACKOFF: Final = Backoff(MIN_INTERVAL_S, 120.0)
+"""The limit exceeds the pool's idle timeout, so that one probe's closed connection cannot keep causing the next."""
 _MIN_IDLE_TIMEOUT_S: Final = 9.0
 """Few proxies close an idle connection sooner."""
 
@@ -26,9 +27,8 @@ class _ClosureBackoff:
         elapsed_s = now - self._closed_at
         if elapsed_s < self._backoff_s:
             return False
-        doubled_s = 2 * self._backoff_s if elapsed_s < 2 * _MAX_BACKOFF_S else 0.0
         self._closed_at = now
-        self._backoff_s = min(max(MIN_INTERVAL_S, doubled_s), _MAX_BACKOFF_S)
+        self._backoff_s = _BACKOFF.after(self._backoff_s if elapsed_s < 2 * _BACKOFF.max_s else 0.0)
         return True
 
 

@@ -14,6 +14,7 @@ from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.client.requests.topic_configs import TOPICS_PER_REQUEST, describe_topic_configs
 from ktui.adapters.cluster.model import THROTTLE, broker_location
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
@@ -75,7 +76,9 @@ class ThrottlesPoller(Poller):
         before = self._silent
         self._silent = [broker_location(broker) for broker, keys in keys_by_broker.items() if keys is None]
         # Back off, because an unreachable broker may stay unreachable, and each retry queries all brokers.
-        self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else RETRY_INTERVAL_S
+        self._retry_interval_s = Backoff(RETRY_INTERVAL_S).after(
+            self._retry_interval_s if self._silent == before else 0.0
+        )
         config_keys = sorted(frozenset().union(*filter(None, keys_by_broker.values())))
         in_use = (
             await self._find_keys_in_use(config_keys)

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.sandbox.artifacts.class_archives import cache_recorded_archive, is_recording
 from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment
@@ -91,9 +92,8 @@ def wait_until_serving(
     With `lacks_quorum`, no broker can get ready, so only the controller of a combined node is awaited.
     Raises `NodeFailedError` if a server exits or is not ready in time.
     """
-    deadline = time.monotonic() + START_TIMEOUT_S
     waiting = list(started)
-    while waiting:
+    for _ in Attempts(START_TIMEOUT_S, _POLL_INTERVAL_S):
         for server in tuple(waiting):
             if _is_ready(server.node, brokers):
                 waiting.remove(server)
@@ -103,13 +103,11 @@ def wait_until_serving(
                 progress(f"{server.node.name} is waiting for a quorum; restart the other nodes too")
             elif processes.process_state(server.node.process) is ProcessState.GONE:
                 waiting[waiting.index(server)] = _restart_or_raise(server, data_dir, start_again)
-        if waiting and time.monotonic() > deadline:
-            late = waiting[0]
-            excerpt = error_excerpt(log_file(data_dir, late.node), late.log_start)
-            raise NodeFailedError(
-                late.node.name, f"is still not ready after {START_TIMEOUT_S:.0f} s", quote=excerpt
-            )
-        time.sleep(_POLL_INTERVAL_S if waiting else 0)
+        if not waiting:
+            return
+    late = waiting[0]
+    excerpt = error_excerpt(log_file(data_dir, late.node), late.log_start)
+    raise NodeFailedError(late.node.name, f"is still not ready after {START_TIMEOUT_S:.0f} s", quote=excerpt)
 
 
 def stop_all(data_dir: Path, nodes: Sequence[Node], progress: Progress) -> None:

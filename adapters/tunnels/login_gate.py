@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Final, TypeVar
 
-from ktui.adapters.common.login_backoff import Clock, LoginBackoff
+from ktui.adapters.common.backoff import Clock, LoginBackoff
 from ktui.adapters.common.web_address import WebAddress
 
 T = TypeVar("T")

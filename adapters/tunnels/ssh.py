@@ -17,12 +17,14 @@ import subprocess
 import threading
 import time
 from functools import cache
+from math import inf
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.backoff import Backoff, Clock, LoginBackoff
 from ktui.adapters.common.errors import ConfigError, FailureKind
-from ktui.adapters.common.login_backoff import Clock, LoginBackoff
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.tunnels.relay_process import has_exited, last_line, wait_for_exit
 from ktui.adapters.tunnels.tunnel import UNKNOWN_HOST, Tunnel, TunnelError, tunnel_error
 from ktui.adapters.tunnels.watchdog import ProcessWatchdog
@@ -60,10 +62,11 @@ _FOLLOW_UP_ERRORS: Final = re.compile(
 """The pattern of errors that ssh prints after it has already reported which jump host failed and why."""
 _MAX_STDERR_BYTES: Final = 4_096
 _LOGIN_TIMEOUT_S: Final = 20.0
-_INITIAL_BACKOFF_S: Final = 0.5
-"""The time for which callers share a failed connection attempt. It doubles with each consecutive failure."""
-_MAX_BACKOFF_S: Final = 15.0
-"""Refused connections get no shorter backoff: `ufw limit` rejects an address that connects six times in 30 s."""
+_BACKOFF: Final = Backoff(0.5, 15.0)
+"""The time for which callers share a failed connection attempt.
+
+Refused connections get no shorter backoff: `ufw limit` rejects an address that connects six times in 30 s.
+"""
 _AUTH_REJECTED: Final = re.compile("Permission denied|Too many authentication failures")
 """The pattern of ssh's authentication failures. Some hosts ban the client's address after a few of them."""
 _master_ids: Final = itertools.count(1)
@@ -119,16 +122,15 @@ class SshConnection:
 
     def wait_until_ready(self, limit_s: float | None) -> bool:
         """Wait until ssh has authenticated and created its control socket. Return False if it fails or times out."""
-        deadline = None if limit_s is None else time.monotonic() + limit_s
-        while not has_exited(self._process):
+        for _ in Attempts(inf if limit_s is None else limit_s, _POLL_INTERVAL_S):
+            if has_exited(self._process):
+                break
             if self._control_path.exists():
                 self._echoes_stderr = False
                 return True
-            if deadline is not None and time.monotonic() > deadline:
-                with contextlib.suppress(ProcessLookupError):
-                    os.kill(self._process.pid, signal.SIGTERM)
-                break
-            time.sleep(_POLL_INTERVAL_S)
+        else:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(self._process.pid, signal.SIGTERM)
         self._stderr_closed.wait(_STDERR_WAIT_S)
         return False
 
@@ -207,9 +209,9 @@ class SshConnection:
 
     def _open_failures_since(self, since: int) -> str:
         """Return the "open failed" reasons that ssh printed after the first `since` bytes of standard error."""
-        deadline = time.monotonic() + _STDERR_WAIT_S
-        while self._stderr_bytes == since and time.monotonic() < deadline:
-            time.sleep(_POLL_INTERVAL_S)
+        for _ in Attempts(_STDERR_WAIT_S, _POLL_INTERVAL_S):
+            if self._stderr_bytes != since:
+                break
         new = self._stderr_tail[-(self._stderr_bytes - since) :] if self._stderr_bytes > since else b""
         return " or ".join(dict.fromkeys(map(str.strip, _OPEN_FAILED.findall(new.decode(errors="replace")))))
 
@@ -318,8 +320,8 @@ class SshTunnel(Tunnel):
     def _record_failure(self, reason: str) -> None:
         """Record why the master connection failed, and extend the backoff."""
         self._failure = reason
-        self._next_at = self._clock() + min(_INITIAL_BACKOFF_S * 2**self._failures, _MAX_BACKOFF_S)
-        self._failures = min(self._failures + 1, 16)
+        self._next_at = self._clock() + _BACKOFF.delay_s(self._failures)
+        self._failures += 1
         if _AUTH_REJECTED.search(reason):
             self._login_backoff.record_rejection()
 

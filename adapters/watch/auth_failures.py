@@ -14,8 +14,8 @@ from typing import Any, Final
 
 from ktui.adapters.authentication.credential_files import credential_file_digest
 from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, Security
+from ktui.adapters.common.backoff import LOGIN_BACKOFFS_S, login_delay_s
 from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
-from ktui.adapters.common.login_backoff import LOGIN_BACKOFFS_S
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.http.errors import status_error
@@ -71,7 +71,7 @@ class AuthFailureStore:
         """
         count = 0 if (failures := self.failures_for(login)) is None else failures.count
         salt = os.urandom(16)
-        wait_s = max(least_s, _backoff_s(count))
+        wait_s = max(least_s, login_delay_s(count))
         self._save(AuthFailures(count + 1, now + wait_s, reason, salt, _fingerprint(login, salt)))
 
     def record_attempt(self, login: Secret, now: float) -> None:
@@ -80,7 +80,7 @@ class AuthFailureStore:
         Otherwise, a watcher that is killed before the response arrives would not count the attempt.
         """
         if (failures := self.failures_for(login)) is not None:
-            next_at = inf if self._was_suspended else now + _backoff_s(failures.count)
+            next_at = inf if self._was_suspended else now + login_delay_s(failures.count)
             presumed = replace(failures, count=failures.count + 1, next_at=next_at)
             self._store.write(self._file, _failures_to_json(presumed))
             self._is_counted_ahead = True
@@ -146,11 +146,6 @@ def failed_before_authentication(error: Exception | None) -> bool:
         return all(map(failed_before_authentication, error.failures))
     early = (ConnectStep.NAME, ConnectStep.CONNECT, ConnectStep.TLS)
     return isinstance(error, ConnectError) and error.step in early
-
-
-def _backoff_s(count: int) -> float:
-    """Return the delay after a failure that follows `count` earlier ones, or inf if no retries are left."""
-    return LOGIN_BACKOFFS_S[count] if count < len(LOGIN_BACKOFFS_S) else inf
 
 
 def combined_credentials(*securities: Security) -> Secret:

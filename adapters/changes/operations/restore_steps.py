@@ -87,14 +87,13 @@ class RestoreRun:
 
     async def _checked_state(self, topic: TopicDescription) -> TopicState:
         """Check the real topic just before writing, because the plan could only predict its configs."""
-        patience = self._context.patience
-        deadline = patience.deadline()
+        attempts = self._context.patience.attempts()
         while True:
             try:
                 state = await read_topic_state(self._context.admin, topic)
                 break
             except AdapterError as error:  # Some brokers may not know a new topic yet.
-                if isinstance(error, AuthorizationError) or not await patience.pause(deadline):
+                if isinstance(error, AuthorizationError) or not await attempts.pause():
                     raise
         if self._target.create is not None:
             # A producer that was waiting for the topic is reported at the end, like any other.

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Iterator, Mapping
 from typing import Final
 
@@ -16,6 +15,7 @@ from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.placement.model import Replicas
 
 _POLL_INTERVAL_FACTOR: Final = 5
@@ -34,20 +34,20 @@ async def wait_for_reassignments(
     Returns UNKNOWN if the final check fails. Raises NoResponseError if the cluster stops reporting
     reassignments.
     """
-    deadline = context.patience.deadline()
+    attempts = context.patience.attempts()
     while True:
         running = await _list_with_retries(context)
         throttle.note_running(running)
         moving = requested.keys() & running.keys()
         if moving:
-            deadline = context.patience.deadline()
+            attempts.restart()
             done = len(requested) - len(moving)
             context.report_waiting(f"Reassigning: {done:,} of {counted(len(requested), 'partition')} done.")
             await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
             continue
         # If a partition is neither moving nor in place, the metadata may just be stale.
         misplaced = await _find_misplaced(context.admin, requested)
-        if misplaced == {} or not await context.patience.pause(deadline):
+        if misplaced == {} or not await attempts.pause():
             return misplaced
 
 
@@ -56,17 +56,17 @@ async def _list_with_retries(context: ApplyContext) -> Mapping[TopicPartition, R
 
     The retries are generous because a reassignment survives a controller failover.
     """
-    deadline = time.monotonic() + _OUTAGE_WAIT_FACTOR * context.patience.wait_s
-    while True:
+    patience = context.patience
+    attempts = Attempts(_OUTAGE_WAIT_FACTOR * patience.wait_s, patience.poll_s * _POLL_INTERVAL_FACTOR)
+    async for _ in attempts:
         running = await best_effort(
             fetch_reassignments(context.admin, context.timeout_s), within_s=context.timeout_s
         )
         if running is not UNKNOWN:
             return running
-        if time.monotonic() > deadline:
-            raise NoResponseError("The cluster has stopped reporting its reassignments.")
-        context.report_waiting("Cannot list the reassignments in progress. Retrying.")
-        await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
+        if attempts.has_time:
+            context.report_waiting("Cannot list the reassignments in progress. Retrying.")
+    raise NoResponseError("The cluster has stopped reporting its reassignments.")
 
 
 async def _find_misplaced(

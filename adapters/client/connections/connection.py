@@ -56,6 +56,7 @@ from ktui.adapters.client.connections.transport import (
     unwrap_error,
 )
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.backoff import MAX_LOGIN_ATTEMPTS, Clock
 from ktui.adapters.common.errors import (
     AuthenticationError,
     ConfigError,
@@ -65,7 +66,6 @@ from ktui.adapters.common.errors import (
     FailureKind,
     ProtocolError,
 )
-from ktui.adapters.common.login_backoff import MAX_LOGIN_ATTEMPTS, Clock
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.aiokafka_imports import AIOKafkaConnection

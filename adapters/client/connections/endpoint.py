@@ -9,7 +9,6 @@ from dataclasses import replace
 from functools import partial
 
 from ktui.adapters.client.connections.attempt import ConnectAttempt
-from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.blocking.classify import may_block
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.connection import Connection
@@ -26,6 +25,7 @@ from ktui.adapters.client.connections.pipeline import MIN_ROUND_TRIP_S, HeldUpEr
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.backoff import ReconnectBackoff
 
 
 class Endpoint:
@@ -42,7 +42,7 @@ class Endpoint:
         policy: ConnectPolicy | None = None,
     ) -> None:
         self.address = address
-        self.back_off = Backoff(time.monotonic)
+        self.back_off = ReconnectBackoff(time.monotonic)
         self.failed_at = 0.0
         """The `time.monotonic()` of its last failure on a request that any broker could have served."""
         self.was_reached = False

@@ -10,7 +10,6 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.blocking.classify import may_block
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard, Permit
 from ktui.adapters.client.connections.bursts import is_in_burst
@@ -23,6 +22,7 @@ from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy, OpenConnection
 from ktui.adapters.client.connections.timeouts import ResponseDeadline, bind_timeouts, sliding_timeout
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.backoff import ReconnectBackoff
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import (
     ConnectionLostError,
@@ -100,7 +100,7 @@ class LaneConnection:
         address: Address,
         lane: Lane,
         open_: OpenConnection,
-        back_off: Backoff,
+        back_off: ReconnectBackoff,
         *,
         traffic: LaneTraffic,
         idle_s: float,

@@ -11,13 +11,13 @@ from typing import Final
 
 from ktui.adapters.authentication.login_limiter import HAS_LOGIN_PRIORITY
 from ktui.adapters.client.connections.attempt import MIN_ATTEMPT_S, ConnectAttempt
-from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.network_meter import NetworkMeter
 from ktui.adapters.client.connections.pipeline import READ_LANES
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.backoff import ReconnectBackoff
 from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
 from ktui.frozen import mutable
 
@@ -55,7 +55,12 @@ class ConnectionSupply:
     """
 
     def __init__(
-        self, address: Address, open_: OpenConnection, back_off: Backoff, policy: ConnectPolicy, idle_s: float
+        self,
+        address: Address,
+        open_: OpenConnection,
+        back_off: ReconnectBackoff,
+        policy: ConnectPolicy,
+        idle_s: float,
     ) -> None:
         self.policy = policy
         self.offered: dict[Lane, tuple[Connection, Callable[[], Connection | None]]] = {}

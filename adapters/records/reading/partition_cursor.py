@@ -10,6 +10,7 @@ from ktui.adapters.client.held_back import StableEnd
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import RecordSet
 from ktui.adapters.client.requests.fetch_wire import NOTHING
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.common.offset_account import OffsetAccount
 from ktui.adapters.records.account import name_partitions
 from ktui.adapters.records.tail_snapshot import PartitionPosition
@@ -232,7 +233,7 @@ class PartitionCursor:
         self.denials, self.denial_reason = (self.denials + 1, self.denial_reason) if is_denial else (0, None)
         self.blocked_reason = self.denial_reason or why
         self.failures += 1
-        self.not_before = now + min(2.0, pause_s * 2 ** min(self.failures - 1, 5))
+        self.not_before = now + Backoff(pause_s, 2.0).delay_s(self.failures - 1)
 
     def release(self) -> None:
         """Release the partition from its reader, rewinding to any data that was fetched but not scanned."""

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import http.client
 import json
-import time
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
 
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.sandbox.connect.worker_properties import connect_replication_factor, connector_files_dir
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.spec import HOST, Role
@@ -79,17 +79,16 @@ def _request(port: int, method: str, path: str, payload: object = None) -> Any:
 
     Retry while the workers rebalance, which they do after each new connector. Raises SandboxError on failure.
     """
-    deadline = time.monotonic() + _REBALANCE_TIMEOUT_S
-    while True:
+    for _ in Attempts(_REBALANCE_TIMEOUT_S, _PAUSE_S):
         status, response_body = _request_once(
             port, method, path, None if payload is None else json.dumps(payload)
         )
         if status < http.client.BAD_REQUEST:
             return json.loads(response_body)
         is_rebalancing = status == http.client.CONFLICT or "rebalance" in response_body
-        if not is_rebalancing or time.monotonic() > deadline:
-            raise SandboxError(f"the Connect worker rejected {method} {path}: {response_body}")
-        time.sleep(_PAUSE_S)
+        if not is_rebalancing:
+            break
+    raise SandboxError(f"the Connect worker rejected {method} {path}: {response_body}")
 
 
 def _request_once(port: int, method: str, path: str, body: str | None) -> tuple[int, str]:

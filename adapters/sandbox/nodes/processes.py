@@ -7,12 +7,12 @@ import os
 import re
 import signal
 import subprocess
-import time
 from collections.abc import Callable, Iterator, Mapping
 from enum import Enum, auto
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.sandbox.state import ProcessIdentity
 from ktui.frozen import frozen
 
@@ -143,12 +143,7 @@ def servers_by_data_dir() -> dict[Path, list[ProcessIdentity]]:
 
 def wait_for_condition(condition: Callable[[], bool], timeout_s: float) -> bool:
     """Poll `condition` until it is true, and return whether that happened within the timeout."""
-    deadline = time.monotonic() + timeout_s
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(_POLL_INTERVAL_S)
-    return True
+    return any(condition() for _ in Attempts(timeout_s, _POLL_INTERVAL_S))
 
 
 def _read_process_info(pid: int) -> _ProcessInfo | None:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final, Protocol
 from ktui.adapters.client.connections.blocking.policy import Outage, Reach
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
+from ktui.adapters.common.loops import Attempts
 from ktui.adapters.zookeeper.configs.discovery import CLOSED, find_server, probe_tls_ports
 from ktui.adapters.zookeeper.configs.route import (
     NO_ACCESS_RETRY_S,
@@ -281,9 +282,9 @@ class DiscoveredAccess:
     async def _open_in_turn(self, servers: Sequence[SrvrQuery], is_known_up: bool) -> None:
         """Open a session on a route that may reject it, unless that has just happened to any process."""
         lock = self._route.session_lock
-        deadline = time.monotonic() + RESPONSE_TIMEOUT_S
-        while not (is_locked := lock.try_acquire()) and time.monotonic() < deadline:  # noqa: ASYNC110
-            await asyncio.sleep(_LOCK_POLL_S)
+        async for _ in Attempts(RESPONSE_TIMEOUT_S, _LOCK_POLL_S):
+            if is_locked := lock.try_acquire():
+                break
         self._is_opening = True
         try:
             recent = self._route.recent_failed_session()

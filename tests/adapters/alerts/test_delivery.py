@@ -29,8 +29,8 @@ from ktui.adapters.alerts.receivers import (
 )
 from ktui.adapters.alerts.sender import AlertSender
 from ktui.adapters.alerts.tracker import AlertTracker
+from ktui.adapters.common.backoff import Backoff, LoginBackoff
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.login_backoff import LoginBackoff
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
 from tests.support.network.non_kafka_servers import closed_port
@@ -383,8 +383,7 @@ async def test_rate_limited_webhook_gets_alerts_at_its_rate_and_a_new_critical_a
         await sleep(0)
 
     monkeypatch.setattr(sender.asyncio, "sleep", wait)
-    monkeypatch.setattr(sender, "INITIAL_BACKOFF_S", 10.0)
-    monkeypatch.setattr(sender, "MAX_BACKOFF_S", 1000.0)
+    monkeypatch.setattr(sender, "BACKOFF", Backoff(10.0, 1000.0))
     recovered = asyncio.Event()
     alert_sender._log = lambda line: recovered.set() if "again" in line else None
     running = asyncio.create_task(alert_sender.run())

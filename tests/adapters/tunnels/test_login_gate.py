@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.login_backoff import LoginBackoff
+from ktui.adapters.common.backoff import LoginBackoff
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.http.client import HttpClient
 from ktui.adapters.http.errors import HttpError

@@ -135,6 +135,7 @@ async def test_restarted_watcher_does_not_retry_rejected_credentials_or_resend_t
 ) -> None:
     monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)
     monkeypatch.setattr("ktui.adapters.watch.auth_failures.LOGIN_BACKOFFS_S", (3_600.0, 3_600.0))
+    monkeypatch.setattr("ktui.adapters.watch.auth_failures.login_delay_s", lambda rejections: 3_600.0)
     cluster = Cluster("right", brokers=3)
     file = tmp_path / "client.properties"
     alerts = list[Alert]()

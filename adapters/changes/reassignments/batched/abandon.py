@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import time
 from typing import Final
 
 from ktui.adapters.changes.evidence import ChangeEvidence
@@ -43,18 +42,16 @@ async def abandon_moves(context: ApplyContext, journal: MoveJournal) -> ChangeEv
     If something cannot be undone in time, the journal stays and the evidence says so. Raises RequestError if the
     other process does not stop, and ConfigError if the journal is unusable.
     """
-    deadline = time.monotonic() + _STOP_WAIT_FACTOR * context.patience.wait_s
     with stop_request(journal):
-        while True:
+        async for _ in context.patience.attempts(wait_factor=_STOP_WAIT_FACTOR):
             with contextlib.suppress(JournalLockedError):
                 async with open_journal(journal) as file:
                     return await abandon_locked(context, file)
-            if not await context.patience.pause(deadline):
-                text = (
-                    "Nothing was cancelled: the ktui process that is running the reassignment did not stop. End "
-                    "that process and try again."
-                )
-                raise PreconditionError("ALREADY_RUNNING", text)
+    text = (
+        "Nothing was cancelled: the ktui process that is running the reassignment did not stop. End "
+        "that process and try again."
+    )
+    raise PreconditionError("ALREADY_RUNNING", text)
 
 
 async def abandon_locked(context: ApplyContext, file: JournalFile) -> ChangeEvidence:
@@ -65,8 +62,7 @@ async def abandon_locked(context: ApplyContext, file: JournalFile) -> ChangeEvid
     await file.save()
     context.report_waiting("Cancelling the reassignments in progress and removing the throttle.")
     moves = [move for move in journal.moves if move.partition in journal.in_flight]
-    deadline = context.patience.deadline()
-    while True:
+    async for _ in context.patience.attempts():
         try:
             view = await read_view(context.admin, journal, context.timeout_s)
             obstacle = await _cancel(context, file, view, moves)
@@ -80,8 +76,7 @@ async def abandon_locked(context: ApplyContext, file: JournalFile) -> ChangeEvid
                 return evidence
         except AdapterError as error:
             obstacle = str(error).rstrip(".")
-        if not await context.patience.pause(deadline):
-            return _unfinished_evidence(journal, obstacle)
+    return _unfinished_evidence(journal, obstacle)
 
 
 async def _cancel(context: ApplyContext, file: JournalFile, view: ClusterView, moves: list[Move]) -> str:

@@ -30,7 +30,7 @@ async def restore_order(context: ApplyContext, ended: Iterable[Move]) -> set[Top
     """
     waiting = {move.partition: move for move in ended if _may_be_reordered(move)}
     unordered: set[TopicPartition] = set()
-    deadline = context.patience.deadline()
+    attempts = context.patience.attempts()
     while waiting:
         topics = await read_topics(context.admin, waiting.values())
         targets = {}
@@ -53,7 +53,7 @@ async def restore_order(context: ApplyContext, ended: Iterable[Move]) -> set[Top
         await elect_leaders(context, to_elect)
         if targets:
             await send_reassignments(context, targets)
-        elif waiting and not await context.patience.pause(deadline):
+        elif waiting and not await attempts.pause():
             break
     return unordered
 

@@ -117,9 +117,9 @@ class _Run:
         """Try for a limited time to remove the throttles, and return whether they are gone."""
         context = self._context
         journal = self._journal
-        deadline = context.patience.deadline()
+        attempts = context.patience.attempts()
         with contextlib.suppress(AdapterError):
-            while journal.has_throttles and await context.patience.pause(deadline):
+            while journal.has_throttles and await attempts.pause():
                 await self._throttles.remove(await read_view(context.admin, journal, context.timeout_s))
         return not journal.has_throttles
 

@@ -11,12 +11,12 @@ from functools import partial
 import pytest
 
 from ktui.adapters.authentication.certificate_validity import CertificateValidity
-from ktui.adapters.client.connections import backoff
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.common import backoff
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdvertisedAddressError,
@@ -253,7 +253,7 @@ async def test_change_request_is_not_retried_if_the_connection_closes_before_the
 async def test_request_during_backoff_fails_at_once_with_the_last_error(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(backoff, "INITIAL_BACKOFF_S", backoff.MAX_BACKOFF_S)
+    monkeypatch.setattr(backoff, "_RECONNECT", backoff.Backoff(5.0))
     stub = Stub(is_hung=True)
     async with pool_of(stub) as pool:
         with pytest.raises(ConnectError, match=r"protocol: no response within [\d.]+ s") as first:

@@ -5,16 +5,16 @@ from typing import NoReturn
 
 import pytest
 
-from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.backoff import ReconnectBackoff
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 
 
 async def test_acquiring_a_connection_after_the_deadline_raises_the_error_of_the_last_attempt() -> None:
     address = Address("127.0.0.1", 9092)
-    back_off = Backoff(lambda: 0.0)
+    back_off = ReconnectBackoff(lambda: 0.0)
     silence = ConnectError(str(address), ConnectStep.TLS, "no response within 10 s", FailureKind.TIMEOUT)
 
     async def hang(address: Address, timeout_s: float) -> NoReturn:

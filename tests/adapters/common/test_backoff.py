@@ -1,10 +1,12 @@
-"""Reconnect backoff for an address."""
+"""The backoff formula, and the reconnect backoff of an address."""
 
 from __future__ import annotations
 
+from unittest.mock import patch
+
 import pytest
 
-from ktui.adapters.client.connections.backoff import Backoff
+from ktui.adapters.common.backoff import Backoff, ReconnectBackoff
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 
 SILENT = ConnectError("h:1", ConnectStep.CONNECT, "no response within 3 s", FailureKind.TIMEOUT)
@@ -21,15 +23,28 @@ class Clock:
 def waits(error: ConnectError, times: int, jitter: float = 0.5) -> list[float]:
     """Return the backoff after each of several consecutive failures, in steps of 10 ms."""
     clock = Clock()
-    back_off = Backoff(clock, lambda: jitter)
+    back_off = ReconnectBackoff(clock)
     found = []
     for _ in range(times):
-        back_off.record_failure(error)
+        with patch("random.uniform", lambda low, high: low + jitter * (high - low)):
+            back_off.record_failure(error)
         started = clock.now
         while back_off.active_error():
             clock.now += 0.01
         found.append(round(clock.now - started, 2))
     return found
+
+
+def test_delay_grows_to_its_limit_and_never_overflows() -> None:
+    backoff = Backoff(1.0, 3.0, factor=1.5)
+    assert [backoff.delay_s(retries) for retries in (0, 1, 2, 3, 10**6)] == [1.0, 1.5, 2.25, 3.0, 3.0]
+    assert [backoff.after(previous_s) for previous_s in (0.0, 1.0, 1.5, 2.25, 300.0)] == [
+        1.0,
+        1.5,
+        2.25,
+        3.0,
+        3.0,
+    ]
 
 
 def test_reconnect_backoff_doubles_up_to_five_seconds() -> None:
@@ -46,7 +61,7 @@ def test_reconnect_backoff_has_twenty_percent_jitter() -> None:
 
 
 def test_resetting_the_reconnect_backoff_clears_the_last_error() -> None:
-    back_off = Backoff(Clock())
+    back_off = ReconnectBackoff(Clock())
     assert back_off.active_error() is None
     back_off.record_failure(SILENT)
     assert back_off.active_error() is SILENT
