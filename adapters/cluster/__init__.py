@@ -26,7 +26,7 @@ A partition is at min ISR if ISR = min ISR < replicas. Each fact about partition
 metrics only format its result.
 
 - Leaders and ISRs without the dead brokers that Kafka still lists: `served_topics.py`. Commands get the evidence from
-  `OpenCluster.with_reachability`.
+  `OpenCluster.snapshot`, with `Need.REACHABILITY`.
 - A partition's class, and the counts per topic: `health.py`, through `Topic.class_of`, `Topic.unhealthy_partitions`
   and `Topic.health`.
 - Whether a partition lacks only the replicas that are being added: `reassigning.py`.

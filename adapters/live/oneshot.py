@@ -7,6 +7,7 @@ import time
 from collections.abc import AsyncIterator, Collection, Container, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
+from enum import Flag, auto
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client.confirmation.confirm import read_confirmed
@@ -75,6 +76,28 @@ TOPICS: Final = "topics"
 """The `what` of the failure reported when the topics could not be read."""
 
 
+class Need(Flag):
+    """What a command needs in a snapshot, beyond the first round of polling. Each need can cost requests."""
+
+    NOTHING = 0
+    TOPICS = auto()
+    """An error instead of a snapshot whose topics were not read, before any other need costs a request."""
+    PARTITION_STATES = auto()
+    """The topics, with the evidence of `REACHABILITY` if a broker may be dead."""
+    REACHABILITY = auto()
+    """The results of connecting to each broker, and of comparing the nodes."""
+    INTERNAL_TOPICS = auto()
+    """A fault for each internal topic that is missing and cannot be created."""
+    ADVICE = auto()
+    """The facts that only the next steps of problems depend on."""
+    MIGRATION = auto()
+    """The correct mode, even if the last broker in ZooKeeper mode is down."""
+    LEADERS = auto()
+    """The leaders of offline partitions, if they are elected within the timeout."""
+    HEALTH = REACHABILITY | INTERNAL_TOPICS | ADVICE | MIGRATION
+    """All evidence for a health check. This also dials a discovered ZooKeeper ensemble."""
+
+
 class OpenCluster:
     """A cluster opened for a command. Its sources run until it is closed."""
 
@@ -135,13 +158,74 @@ class OpenCluster:
     def log_level_timers(self) -> LogLevelTimers:
         return self._cluster.log_level_timers
 
-    async def snapshot(self) -> ClusterSnapshot:
-        """Return the latest snapshot, once every poller has succeeded or failed.
+    async def snapshot(self, needs: Need = Need.NOTHING) -> ClusterSnapshot:
+        """Return the latest snapshot with the needed evidence, once every poller has succeeded or failed.
 
         After a timeout, the snapshot is partial and its faults name the missing parts. Raises ConnectError if
         neither a broker nor ZooKeeper is reachable, WrongClusterError if an address leads to another cluster, and
         NoResponseError if not even the brokers are known by the timeout.
         """
+        if Need.HEALTH in needs:
+            return await self._health_snapshot(needs)
+        return await self.extend(await self._polled_snapshot(), needs)
+
+    async def extend(
+        self, snapshot: ClusterSnapshot, needs: Need, topics: Collection[str] = ()
+    ) -> ClusterSnapshot:
+        """Add evidence whose need has arisen after the snapshot was read. `topics` limits `Need.LEADERS`.
+
+        Raises NoResponseError if the topics are needed and were not read.
+        """
+        if needs & (Need.TOPICS | Need.PARTITION_STATES):
+            require_topics(snapshot)
+        if Need.PARTITION_STATES in needs and _may_hide_dead_broker(snapshot):
+            needs |= Need.REACHABILITY
+        if Need.REACHABILITY in needs:
+            snapshot = await self._with_reachability(snapshot)
+        if Need.LEADERS in needs:
+            snapshot = await self._with_elected_leaders(snapshot, topics)
+        if Need.INTERNAL_TOPICS in needs:
+            snapshot = await self._with_internal_topics(snapshot)
+        if Need.ADVICE in needs:
+            snapshot = await self._with_facts_for_advice(snapshot)
+        return await self._with_migration(snapshot) if Need.MIGRATION in needs else snapshot
+
+    async def _health_snapshot(self, needs: Need) -> ClusterSnapshot:
+        """Overlap the checks with the first round of polling. Skip the later ones if no broker can be reached."""
+
+        async def check_internal_topics_early() -> None:
+            if (first := await self.preliminary_snapshot(reading)) is not None:
+                await self._with_internal_topics(first)
+
+        with (
+            in_background(self._polled_snapshot()) as reading,
+            in_background(check_internal_topics_early()) as early,
+            in_background(self._check_ensemble(reading)) as dialling,
+        ):
+            snapshot = await reading
+            await dialling
+            snapshot = await self._with_reachability(snapshot)
+            if snapshot.listener_fault is not None:
+                return snapshot
+            await early
+        # The early check is repeated only if the confirmed topics or brokers differ.
+        return await self.extend(snapshot, needs & ~(Need.REACHABILITY | Need.PARTITION_STATES))
+
+    async def _with_facts_for_advice(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Read what decides a safe replication factor and a safe start order."""
+        from ktui.adapters.cluster.problems.notes import check_single_replica_topics
+
+        topics = (
+            snapshot.topics.get(note.about.topic or "") for note in check_single_replica_topics(snapshot)
+        )
+        names = [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]
+        if names and await self.reads_configs_safely():  # A note is not worth a broker's thread.
+            snapshot = await self._with_min_isr(snapshot, names)
+        if snapshot.topics.health.offline and not snapshot.is_unanswered:
+            snapshot = await self._with_leader_candidates(snapshot)
+        return snapshot
+
+    async def _polled_snapshot(self) -> ClusterSnapshot:
         if not self._needs_confirmation or not self.target.bootstrap_servers:
             return await self._complete_snapshot()
         self._needs_confirmation = False
@@ -229,7 +313,7 @@ class OpenCluster:
         snapshot = self.newest()
         return snapshot if snapshot.mode is Mode.KRAFT and self.pool.pipelines_reads else None
 
-    async def with_reachability(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    async def _with_reachability(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Return the snapshot corrected by direct connection attempts to the brokers.
 
         A fault is added if no advertised address is reachable. Brokers that fail two requests are marked as silent.
@@ -259,7 +343,7 @@ class OpenCluster:
         if not corrected.topics.health.unjudged:
             return corrected
         # Kafka still reports these topics as in sync, although a broker is dead.
-        return await self.with_min_isr(
+        return await self._with_min_isr(
             corrected, [topic.name for topic in corrected.topics if topic.health.unjudged]
         )
 
@@ -278,7 +362,7 @@ class OpenCluster:
                 return await self._poll_again()
         return snapshot
 
-    async def with_migration(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    async def _with_migration(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Correct the mode if the last broker in ZooKeeper mode may be down. Only the controller then knows."""
         endpoint = None if snapshot.controller is None else snapshot.controller.endpoint
         may_migrate = snapshot.mode is Mode.KRAFT and (snapshot.metadata_version or "").startswith("3.")
@@ -292,8 +376,8 @@ class OpenCluster:
             return replace(snapshot, mode=Mode.MIGRATING)
         return snapshot
 
-    async def check_ensemble(self, complete: asyncio.Future[ClusterSnapshot]) -> None:
-        """Dial the discovered ZooKeeper ensemble while the snapshot is read. `with_reachability` adds the result."""
+    async def _check_ensemble(self, complete: asyncio.Future[ClusterSnapshot]) -> None:
+        """Dial the discovered ZooKeeper ensemble while the snapshot is read. `_with_reachability` adds the result."""
         await self.preliminary_snapshot(complete)
         if self.newest().mode is Mode.UNKNOWN:
             await asyncio.wait([complete])
@@ -314,7 +398,7 @@ class OpenCluster:
         newest = self.newest()
         return not newest.is_unanswered and not _missing_brokers(newest) <= _missing_brokers(snapshot)
 
-    async def with_elected_leaders(
+    async def _with_elected_leaders(
         self, snapshot: ClusterSnapshot, names: Collection[str]
     ) -> ClusterSnapshot:
         """Wait up to the timeout for the offline partitions of these topics, or of all topics, to get leaders."""
@@ -333,7 +417,7 @@ class OpenCluster:
             return snapshot
         return await self._poll_again()
 
-    async def with_leader_candidates(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    async def _with_leader_candidates(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add the eligible leader replicas of offline partitions, which decide the order in which to start brokers."""
         with suppress(AdapterError):
             await EligibleLeadersPoller(self._cluster.poll.state, lambda: snapshot).poll()
@@ -378,7 +462,7 @@ class OpenCluster:
         source = self._cluster.poll.config_source
         return source is None or await source.is_zookeeper_working() is True
 
-    async def with_min_isr(self, snapshot: ClusterSnapshot, names: Collection[str]) -> ClusterSnapshot:
+    async def _with_min_isr(self, snapshot: ClusterSnapshot, names: Collection[str]) -> ClusterSnapshot:
         """Add the min.insync.replicas of these topics, if configs can be read."""
         settings = self._cluster.poll.settings
         if settings.has_failed or (snapshot.is_metadata_frozen and snapshot.mode is not Mode.KRAFT):
@@ -419,7 +503,7 @@ class OpenCluster:
             return await poller.fetch_all_names()
         return [topic.name for topic in self.newest().topics]
 
-    async def with_internal_topics(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    async def _with_internal_topics(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add a fault for each internal topic that is missing and cannot be created."""
         await self._cluster.poll.internal_topics.check()
         return self._with_newest_faults(snapshot, {INTERNAL_TOPIC})
@@ -575,6 +659,13 @@ class OpenCluster:
             pending.append(milestone)
         await asyncio.wait(pending, timeout=CHECK_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED)
         pending[0].cancel()
+
+
+def _may_hide_dead_broker(snapshot: ClusterSnapshot) -> bool:
+    """Return whether the partition states need more evidence. They need none if all brokers respond."""
+    has_failure = snapshot.is_metadata_frozen or any(fault.what == VERSIONS for fault in snapshot.faults)
+    # An unlisted ISR member may only lack ktui's listener.
+    return has_failure or snapshot.reported_topics is not None
 
 
 def _missing_brokers(snapshot: ClusterSnapshot) -> frozenset[int]:

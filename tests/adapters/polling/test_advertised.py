@@ -12,7 +12,7 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
 from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep, FailureKind
-from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling.advertised import AdvertisedPoller
 from ktui.adapters.problems.model import SuggestedAction
@@ -38,7 +38,7 @@ async def test_console_header_shows_an_unreachable_advertised_address(server: Fo
     async with open_cluster(
         ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
     ) as cluster:
-        snapshot = await cluster.with_reachability(await cluster.snapshot())
+        snapshot = await cluster.snapshot(needs=Need.REACHABILITY)
     header = health_verdict(snapshot, ProblemDetector().check(snapshot, now=time.time()))
     assert (header.words, header.tone) == (
         f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}",
@@ -67,7 +67,7 @@ async def test_authentication_failure_is_not_blamed_on_the_advertised_listeners(
     async with open_cluster(
         ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
     ) as cluster:
-        snapshot = await cluster.with_reachability(await cluster.snapshot())
+        snapshot = await cluster.snapshot(needs=Need.REACHABILITY)
     assert [problem.next for problem in check_cluster_unreachable(snapshot)] == [action]
 
 
@@ -83,7 +83,7 @@ async def test_reachability_check_opens_no_extra_connections_to_slow_brokers(
         async with open_cluster(
             ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
         ) as cluster:
-            assert (await cluster.with_reachability(await cluster.snapshot())).listener_fault is None
+            assert (await cluster.snapshot(needs=Need.REACHABILITY)).listener_fault is None
     connect.assert_not_called()
 
 

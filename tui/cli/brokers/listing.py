@@ -11,7 +11,7 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Lo
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.cluster.stale_sizes import total_replica_bytes
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.adapters.problems.model import Problem
@@ -83,7 +83,7 @@ async def _read_brokers(target: ConnectionConfig) -> tuple[ClusterSnapshot, Sequ
     async with open_cluster(
         target, with_log_dirs=True, counts_hidden=True, scope=WHOLE_CLUSTER, role=Role.STATUS
     ) as cluster:
-        snapshot = await cluster.with_reachability(await cluster.snapshot())
+        snapshot = await cluster.snapshot(needs=Need.REACHABILITY)
     detector = ProblemDetector()
     detector.limits = target.limits
     return snapshot, detector.check(snapshot, now=snapshot.taken_at).problems

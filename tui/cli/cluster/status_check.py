@@ -58,9 +58,10 @@ async def check_status(
     """
     from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED
     from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+    from ktui.adapters.live.oneshot import Need
 
     connectors_task = None if not target.connect else asyncio.create_task(_fetch_connectors(target))
-    snapshot = await _read_snapshot(cluster)
+    snapshot = await cluster.snapshot(needs=Need.HEALTH)
     connector_report = (
         None
         if connectors_task is None
@@ -71,43 +72,6 @@ async def check_status(
     return StatusReport(
         snapshot, connector_report, groups, watch.check(snapshot, groups, connectors, now=time.time())
     )
-
-
-async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
-    """Return the snapshot with the results of all checks of the brokers and topics."""
-    from ktui.adapters.common.concurrency import in_background
-
-    async def check_internal_topics_early() -> None:
-        if (first := await cluster.preliminary_snapshot(reading)) is not None:
-            await cluster.with_internal_topics(first)
-
-    with (
-        in_background(cluster.snapshot()) as reading,
-        in_background(check_internal_topics_early()) as early,
-        in_background(cluster.check_ensemble(reading)) as dialling,
-    ):
-        snapshot = await reading
-        await dialling
-        snapshot = await cluster.with_reachability(snapshot)
-        if snapshot.listener_fault is not None:
-            return snapshot
-        await early
-    # The early check is repeated only if the confirmed topics or brokers differ.
-    snapshot = await _with_facts_for_advice(cluster, await cluster.with_internal_topics(snapshot))
-    return await cluster.with_migration(snapshot)
-
-
-async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-    """Read what only the next steps depend on: a safe replication factor and a safe start order."""
-    from ktui.adapters.cluster.problems.notes import check_single_replica_topics
-
-    topics = (snapshot.topics.get(note.subject.topic or "") for note in check_single_replica_topics(snapshot))
-    names = [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]
-    if names and await cluster.reads_configs_safely():  # A note is not worth a broker's thread.
-        snapshot = await cluster.with_min_isr(snapshot, names)
-    if snapshot.topics.health.offline and not snapshot.is_unanswered:
-        snapshot = await cluster.with_leader_candidates(snapshot)
-    return snapshot
 
 
 async def _fetch_connectors(target: ConnectionConfig) -> ConnectorReport:

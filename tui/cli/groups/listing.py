@@ -14,7 +14,7 @@ from ktui.adapters.common.name_selection import select_names
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.groups.prefetch import GroupPrefetch
-from ktui.adapters.live.oneshot import require_topics
+from ktui.adapters.live.oneshot import Need, require_topics
 from ktui.adapters.polling.scope import ALL_TOPICS, COORDINATORS
 from ktui.tui.cli.cluster.status_json import fault_documents
 from ktui.tui.cli.exits import print_error
@@ -50,7 +50,7 @@ async def list_groups(
             lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s, prefetch=prefetch)
             groups = await _fetch_groups(lister)
             details = None
-        reason = None if groups else no_groups_reason(await cluster.with_internal_topics(snapshot))
+        reason = None if groups else no_groups_reason(await cluster.extend(snapshot, Need.INTERNAL_TOPICS))
     save_names(target, "groups", (group.name for group in groups))
     rows, unmatched = _select_groups(groups, patterns)
     notes = [*_lost_record_notes(details or {})]

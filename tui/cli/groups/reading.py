@@ -11,7 +11,7 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
 from ktui.adapters.groups.listed_groups import ListedGroups
 from ktui.adapters.groups.oneshot import GroupReader, unavailable_group_message
-from ktui.adapters.live.oneshot import require_topics
+from ktui.adapters.live.oneshot import Need, require_topics
 from ktui.adapters.mirror.checkpoints import mark_standby_groups
 from ktui.adapters.polling.scope import COORDINATORS
 from ktui.tui.cli.colour import supports_colour
@@ -56,7 +56,7 @@ async def describe_groups(
         client = KafkaClient(cluster.pool, timeout_s=target.timeout_s)
         details = await mark_standby_groups(client, snapshot.topics, known, details)
         settings = {} if as_json else await reader.settings_of(details.values())
-        reason = None if known else no_groups_reason(await cluster.with_internal_topics(snapshot))
+        reason = None if known else no_groups_reason(await cluster.extend(snapshot, Need.INTERNAL_TOPICS))
     if as_json:
         print_json(describe_document(groups, details, reader.faults))
     else:

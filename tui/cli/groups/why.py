@@ -14,7 +14,7 @@ from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.finding import Finding, OpenTransactionEvidence
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.mirror.inspection import StandbyAwareInspection
 from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.records.encoding.encoder import bytes_to_json
@@ -47,7 +47,7 @@ async def diagnose_group(target: ConnectionConfig, name: str, *, most_s: float |
     """
     longest_s = MAX_INSPECTION_S if most_s is None else most_s
     async with open_cluster(target) as cluster:
-        snapshot = await cluster.with_internal_topics(require_topics(await cluster.snapshot()))
+        snapshot = await cluster.snapshot(needs=Need.TOPICS | Need.INTERNAL_TOPICS)
         if (reason := no_groups_reason(snapshot)) is not None:
             print_error(f"Group {safe(name)} cannot start. {reason}")
             return ExitCode.REFUSED

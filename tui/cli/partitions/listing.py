@@ -15,7 +15,7 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.tui.cli.cluster.partition_table import (
     PARTITION_COLUMNS,
@@ -29,7 +29,7 @@ from ktui.tui.cli.reports.report import Column as ReportColumn
 from ktui.tui.cli.saved_names import save_topics
 from ktui.tui.cli.selection import report_unmatched, select_topics
 from ktui.tui.cli.topics.json import list_envelope
-from ktui.tui.cli.topics.snapshot import frozen_notes, read_snapshot, state_gaps
+from ktui.tui.cli.topics.snapshot import frozen_notes, state_gaps
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 
@@ -75,7 +75,7 @@ async def list_partitions(
         scope=WHOLE_CLUSTER,
         role=Role.STATUS,
     ) as cluster:
-        snapshot = await read_snapshot(cluster)
+        snapshot = await cluster.snapshot(needs=Need.PARTITION_STATES)
     save_topics(target, snapshot)
     topics, errors = select_topics(snapshot, wanted.topics)
     size_of = partial(_replica_size, snapshot, wanted.brokers) if with_sizes else None

@@ -19,7 +19,7 @@ from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import suggest
 from ktui.adapters.common.topic_patterns import is_pattern
 from ktui.adapters.dlq.names import may_be_dead_letter_topic
-from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
+from ktui.adapters.live.oneshot import Need, OpenCluster, open_cluster, require_topics
 from ktui.adapters.polling.scope import WHOLE_CLUSTER, Scope
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_details_of_topics
 from ktui.adapters.topic_users.model import TopicUsers
@@ -29,7 +29,7 @@ from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.selection import expand_patterns, unmatched_errors
 from ktui.tui.cli.topics.json import describe_document
-from ktui.tui.cli.topics.snapshot import print_caveats, read_snapshot
+from ktui.tui.cli.topics.snapshot import print_caveats
 from ktui.tui.cli.topics.text import describe_lines
 from ktui.tui.cli.topics.users import gap_notes, user_fields, user_lines
 from ktui.tui.text.sanitise import safe
@@ -94,7 +94,7 @@ async def _read_with_details(
     Far from the cluster, the details do not wait for the health checks, and are read again if those correct the
     leaders or brokers.
     """
-    with in_background(read_snapshot(cluster)) as reading:
+    with in_background(cluster.snapshot(needs=Need.PARTITION_STATES)) as reading:
         if (first := await cluster.preliminary_snapshot(reading)) is not None:
             with in_background(_read_details(cluster, target, first, names, is_distant=True)) as details:
                 if _routing(await reading, names) == _routing(first, names):

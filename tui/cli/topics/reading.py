@@ -13,7 +13,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partition_states import is_under_replicated
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.frozen import frozen
 from ktui.tui.cli.cluster.partition_table import PARTITION_COLUMNS, PartitionRow, partition_rows
@@ -27,7 +27,7 @@ from ktui.tui.cli.reports.report import ROWS, Column, Json, Report
 from ktui.tui.cli.saved_names import save_topics
 from ktui.tui.cli.selection import report_unmatched, select_topics
 from ktui.tui.cli.topics.json import Rates, list_envelope, topic_document
-from ktui.tui.cli.topics.snapshot import frozen_notes, read_snapshot, state_gaps
+from ktui.tui.cli.topics.snapshot import frozen_notes, state_gaps
 from ktui.tui.cli.topics.text import list_columns
 
 _CSV_COLUMNS: Final = (
@@ -90,7 +90,7 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
         counts_hidden=lists_topics,
         scope=WHOLE_CLUSTER,
     ) as cluster:
-        snapshot = await read_snapshot(cluster)
+        snapshot = await cluster.snapshot(needs=Need.PARTITION_STATES)
         save_topics(target, snapshot)
         topics, errors = select_topics(snapshot, question.patterns)
         if question.patterns:

@@ -1,23 +1,13 @@
-"""Reads the snapshot for `ktui topic list` and `ktui topic describe`, and reports what it lacks."""
+"""Reports what the snapshot of a list or description of topics lacks."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui.adapters.cluster.model import VERSIONS, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.common.suggestions import STATUS
-from ktui.adapters.live.oneshot import OpenCluster, require_topics
 from ktui.tui.cli.exits import print_error
 from ktui.tui.cli.printing import print_read_failures
-
-
-async def read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
-    """Read the topics with the same evidence as `ktui status`. If all brokers respond, no further check is needed."""
-    snapshot = require_topics(await cluster.snapshot())
-    is_suspect = snapshot.is_metadata_frozen or any(fault.what == VERSIONS for fault in snapshot.faults)
-    # An unlisted ISR member may only lack ktui's listener.
-    is_suspect |= snapshot.reported_topics is not None
-    return await cluster.with_reachability(snapshot) if is_suspect else snapshot
 
 
 def frozen_notes(snapshot: ClusterSnapshot) -> list[str]:

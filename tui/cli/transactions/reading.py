@@ -13,7 +13,7 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.groups.waiting import WaitingGroups
-from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
+from ktui.adapters.live.oneshot import Need, OpenCluster, open_cluster, require_topics
 from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
 from ktui.adapters.transactions.verdict import TransactionStatus
@@ -55,7 +55,7 @@ async def list_transactions(
             for message in missing_messages("Topic", missing, [topic.name for topic in snapshot.topics]):
                 print_error(message)
             return _UNDETERMINED  # Exit code 1 would report a hanging transaction.
-        scan = await _scan(cluster, await cluster.with_elected_leaders(snapshot, topics), topics)
+        scan = await _scan(cluster, await cluster.extend(snapshot, Need.LEADERS, topics), topics)
     code = print_report(_report(scan, only_hanging=only_hanging), as_json=as_json, as_csv=as_csv)
     return ExitCode.UNHEALTHY if scan.with_status(TransactionStatus.HANGING) else code
 

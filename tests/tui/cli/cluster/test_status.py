@@ -7,7 +7,6 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from types import SimpleNamespace
-from unittest.mock import AsyncMock
 
 import pytest
 
@@ -79,7 +78,7 @@ def test_status_watch_prints_an_error_instead_of_stale_data_if_the_cluster_is_un
     silences: list[AdapterError | None] = [None, REFUSED]
     cluster = SimpleNamespace()
 
-    async def snapshot() -> ClusterSnapshot:
+    async def snapshot(needs: object) -> ClusterSnapshot:
         if not silences:
             raise asyncio.CancelledError
         cluster.connection_error = silences.pop(0)
@@ -92,16 +91,8 @@ def test_status_watch_prints_an_error_instead_of_stale_data_if_the_cluster_is_un
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
-    async def with_reachability(current: ClusterSnapshot) -> ClusterSnapshot:
-        return current
-
-    cluster.check_ensemble = AsyncMock()
     cluster.has_checked_ensemble = False
-    cluster.preliminary_snapshot = AsyncMock(return_value=None)
-    cluster.with_migration = with_reachability
     cluster.snapshot = snapshot
-    cluster.with_reachability = with_reachability
-    cluster.with_internal_topics = with_reachability
     monkeypatch.setattr("ktui.adapters.live.oneshot.open_cluster", open_cluster)
     monkeypatch.setattr("ktui.adapters.polling.head_start.prefetch_metadata", skip_prefetch)
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))

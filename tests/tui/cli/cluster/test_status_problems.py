@@ -9,7 +9,6 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from types import SimpleNamespace
-from unittest.mock import AsyncMock
 
 import pytest
 
@@ -78,23 +77,15 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     lost = DiskSizes(1, {}, {1: (LogDirUsage("/a", "KafkaStorageException", None, None),)})
     cluster = SimpleNamespace(connection_error=None)
 
-    async def snapshot() -> ClusterSnapshot:
+    async def snapshot(needs: object) -> ClusterSnapshot:
         return replace(small(), sizes=lost)
-
-    async def with_reachability(current: ClusterSnapshot) -> ClusterSnapshot:
-        return current
 
     @asynccontextmanager
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
-    cluster.check_ensemble = AsyncMock()
     cluster.has_checked_ensemble = False
-    cluster.with_migration = with_reachability
-    cluster.preliminary_snapshot = AsyncMock(return_value=None)
     cluster.snapshot = snapshot
-    cluster.with_reachability = with_reachability
-    cluster.with_internal_topics = with_reachability
     monkeypatch.setattr(oneshot, "open_cluster", open_cluster)
 
 

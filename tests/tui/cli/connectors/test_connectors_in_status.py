@@ -8,7 +8,6 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
-from unittest.mock import AsyncMock
 
 import pytest
 
@@ -44,11 +43,8 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: RespondingLink) -> dict[str,
     """Return a holder of the cluster snapshot, initially healthy."""
     current = {"snapshot": small()}
 
-    async def snapshot() -> ClusterSnapshot:
+    async def snapshot(needs: object) -> ClusterSnapshot:
         return current["snapshot"]
-
-    async def with_reachability(current: ClusterSnapshot) -> ClusterSnapshot:
-        return current
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[Any]:
@@ -56,12 +52,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: RespondingLink) -> dict[str,
             link=lambda *_, **__: members, address_of=KnownBrokers().address_of, choice=KnownBrokers().choice
         )
         yield SimpleNamespace(
-            check_ensemble=AsyncMock(),
             has_checked_ensemble=False,
-            preliminary_snapshot=AsyncMock(return_value=None),
-            with_internal_topics=with_reachability,
-            with_reachability=with_reachability,
-            with_migration=with_reachability,
             snapshot=snapshot,
             connection_error=None,
             pool=pool,

@@ -27,11 +27,8 @@ def facts(monkeypatch: pytest.MonkeyPatch) -> Callable[[GroupFacts], None]:
     class Cluster:
         pool = None
 
-        async def snapshot(self) -> ClusterSnapshot:
+        async def snapshot(self, needs: object = None) -> ClusterSnapshot:
             return ClusterSnapshot(is_loaded=True)
-
-        async def with_internal_topics(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-            return snapshot
 
         newest = snapshot
 

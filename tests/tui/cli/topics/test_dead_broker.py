@@ -29,12 +29,12 @@ def target() -> Iterator[ConnectionConfig]:
 
 @pytest.fixture
 def no_controller(monkeypatch: pytest.MonkeyPatch) -> None:
-    read = OpenCluster.snapshot
+    read = OpenCluster._polled_snapshot
 
     async def without_controller(cluster: OpenCluster) -> object:
         return replace(await read(cluster), has_no_controller=True)
 
-    monkeypatch.setattr(OpenCluster, "snapshot", without_controller)
+    monkeypatch.setattr(OpenCluster, "_polled_snapshot", without_controller)
 
 
 async def test_no_partition_is_unavailable_while_a_controller_could_replace_the_broker(
@@ -76,7 +76,7 @@ async def test_topic_list_warns_of_frozen_metadata_when_there_is_no_controller(
 async def test_topic_list_of_a_healthy_cluster_skips_the_broker_reachability_check(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.delattr(OpenCluster, "with_reachability")
+    monkeypatch.delattr(OpenCluster, "_with_reachability")
     with refusing(INVALID_REQUEST) as server:
         healthy = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
         assert await list_topics(healthy, TopicListOptions(as_json=True)) == 0

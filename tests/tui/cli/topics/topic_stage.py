@@ -59,7 +59,7 @@ class FakeCluster:
     snapshots: int = 0
     confirmation: None = None
 
-    async def snapshot(self) -> ClusterSnapshot:
+    async def snapshot(self, needs: object = None) -> ClusterSnapshot:
         self.snapshots += 1
         return SNAPSHOT
 
