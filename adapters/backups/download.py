@@ -19,6 +19,7 @@ from ktui.adapters.client.fetching.record_set import offsets_of, overlap
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
 from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -28,7 +29,6 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
-from ktui.adapters.common.loops import Attempts
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.offset_account import OffsetAccount
 from ktui.adapters.records.reading.budget import BandwidthLimiter

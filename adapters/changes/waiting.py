@@ -16,9 +16,8 @@ from ktui.adapters.changes.validate_only import might_apply_validation
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.backoff import Backoff
+from ktui.adapters.common.backoff import Attempts, Backoff
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
-from ktui.adapters.common.loops import Attempts
 from ktui.frozen import frozen
 
 T = TypeVar("T")

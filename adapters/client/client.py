@@ -62,6 +62,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -71,7 +72,6 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
-from ktui.adapters.common.loops import Attempts
 from ktui.adapters.common.steps import run_steps
 
 K = TypeVar("K")

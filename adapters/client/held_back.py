@@ -18,8 +18,8 @@ from ktui.adapters.client.batches.markers import is_commit_marker
 from ktui.adapters.client.fetching.record_set import RecordSet
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.loops import Attempts
 
 Pace = Callable[[int], Awaitable[None]]
 """A function that counts the bytes of a response, and returns when the next fetch may be sent."""

@@ -28,6 +28,7 @@ from ktui.adapters.client.retries import NO_RETRY, may_repeat_read, pause_s
 from ktui.adapters.client.types import CoordinatorType, TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -38,7 +39,6 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
-from ktui.adapters.common.loops import Attempts
 
 T = TypeVar("T")
 TRANSACTION_TIMEOUT: Final = timedelta(seconds=30)

@@ -1,12 +1,12 @@
-"""The growing delays between attempts: the formula, and the state for reconnects and for rejected credentials."""
+"""When to try again: growing delays, time limits, and the state for reconnects and for rejected credentials."""
 
 from __future__ import annotations
 
 import math
 import random
 import time
-from collections.abc import Callable
-from typing import Final
+from collections.abc import Callable, Iterator
+from typing import Final, Self
 
 from ktui.adapters.common.errors import ConnectError
 from ktui.frozen import frozen
@@ -35,6 +35,70 @@ class Backoff:
     def after(self, previous_s: float) -> float:
         """Return the delay that follows the previous one, or the first delay for 0."""
         return min(max(self.first_s, previous_s * self.factor), self.max_s)
+
+
+class Attempts:
+    """The attempts at something within a time limit, which starts now and is on the monotonic clock.
+
+    `async for`, or `for` in a thread, yields the number of earlier attempts. The first attempt always runs. Another
+    follows a pause if the limit has not passed when the previous one ends. No attempt is interrupted.
+    """
+
+    def __init__(
+        self, within_s: float, pause_s: float | Callable[[int], float], *, ends_on_time: bool = False
+    ) -> None:
+        """Start the time limit. A function as `pause_s` gets the number of earlier pauses.
+
+        `ends_on_time` shortens the last pause, so that the last attempt starts at the limit.
+        """
+        self._within_s = within_s
+        self._pause_s = pause_s
+        self._ends_on_time = ends_on_time
+        self._deadline = time.monotonic() + within_s
+        self.retries = 0
+        """The number of pauses so far."""
+        self._has_started = False
+
+    @property
+    def has_time(self) -> bool:
+        return time.monotonic() < self._deadline
+
+    def restart(self) -> None:
+        """Start the time limit again, as after progress."""
+        self._deadline = time.monotonic() + self._within_s
+
+    async def pause(self) -> bool:
+        """Sleep until the next attempt and return True, or return False if the limit has passed."""
+        import asyncio  # The sandbox's commands start faster without it.
+
+        if (pause_s := self._next_pause_s()) is None:
+            return False
+        await asyncio.sleep(pause_s)
+        return True
+
+    def _next_pause_s(self) -> float | None:
+        remaining_s = self._deadline - time.monotonic()
+        if remaining_s <= 0:
+            return None
+        pause_s = self._pause_s(self.retries) if callable(self._pause_s) else self._pause_s
+        self.retries += 1
+        return min(pause_s, remaining_s) if self._ends_on_time else pause_s
+
+    def __aiter__(self) -> Self:
+        # An asynchronous generator that is left early would cost a task to close it.
+        return self
+
+    async def __anext__(self) -> int:
+        if self._has_started and not await self.pause():
+            raise StopAsyncIteration
+        self._has_started = True
+        return self.retries
+
+    def __iter__(self) -> Iterator[int]:
+        yield 0
+        while (pause_s := self._next_pause_s()) is not None:
+            time.sleep(pause_s)
+            yield self.retries
 
 
 _RECONNECT: Final = Backoff(0.1, 5.0, jitter=0.2)

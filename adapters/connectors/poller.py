@@ -12,7 +12,7 @@ from itertools import chain, combinations
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.loops import PollLoop
+from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.connectors.model import (
     Connector,
     ConnectorsSnapshot,

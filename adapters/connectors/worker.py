@@ -16,6 +16,7 @@ from urllib.parse import quote
 
 from ktui.adapters.authentication.security import CONNECT_HOST_CHECK, TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -24,7 +25,6 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
-from ktui.adapters.common.loops import Attempts
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress

@@ -23,9 +23,9 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.retries import pause_s
 from ktui.adapters.cluster.coordinator_partition import probe_names
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.concurrency import gather_all, in_background, shielded
 from ktui.adapters.common.errors import AdapterError, NoResponseError
-from ktui.adapters.common.loops import Attempts
 from ktui.adapters.groups.coverage import Coverage, read_coverage
 from ktui.adapters.groups.listed_groups import ListedGroups, is_loading_error
 from ktui.adapters.groups.model import GroupListing

@@ -19,7 +19,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.loops import PollLoop
+from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.groups.activity.ledger import ActivityLedger
 from ktui.adapters.groups.automatic_records import AutomaticRecords
 from ktui.adapters.groups.availability import Availability

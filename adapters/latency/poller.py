@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
-from ktui.adapters.common.loops import PollLoop
+from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.latency.activity import ActivityLog
 from ktui.adapters.latency.diagnosis import diagnose
 from ktui.adapters.latency.model import BrokerLatency, Cause, LatencySnapshot

@@ -18,7 +18,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import ClusterSource
 from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
 from ktui.adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
-from ktui.adapters.common.loops import PollLoop, listing_loops
+from ktui.adapters.common.poll_loop import PollLoop, listing_loops
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup

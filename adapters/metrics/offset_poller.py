@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.link_pool import LinkPool
 from ktui.adapters.cluster.partitions import partitions_by_leader
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.loops import PollLoop
+from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.log_offsets import LeaderRanges, Parts, fetch_ranges
 from ktui.adapters.groups.schedule import next_cycle_at

@@ -15,7 +15,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, FailureKind
-from ktui.adapters.common.loops import PollLoop
+from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.mirror.checkpoints import read_checkpointed
 from ktui.adapters.mirror.followers import LatestRecords, LogFollower, read_failures

@@ -23,7 +23,7 @@ from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, 
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
-from ktui.adapters.common.loops import PollLoop
+from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.polling.log_coverage import LogCoverage
 from ktui.adapters.polling.scope import LIVE, Scope
 from ktui.frozen import mutable

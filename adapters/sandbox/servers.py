@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.loops import Attempts
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.sandbox.artifacts.class_archives import cache_recorded_archive, is_recording
 from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment

@@ -18,7 +18,7 @@ from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.common.formats import and_more
-from ktui.adapters.common.loops import PollLoop
+from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.transactions.examination import examine, listed_by_coordinators, unexamined
 from ktui.adapters.transactions.model import (
     NOT_SCANNED,

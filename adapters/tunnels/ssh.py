@@ -22,9 +22,8 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.backoff import Backoff, Clock, LoginBackoff
+from ktui.adapters.common.backoff import Attempts, Backoff, Clock, LoginBackoff
 from ktui.adapters.common.errors import ConfigError, FailureKind
-from ktui.adapters.common.loops import Attempts
 from ktui.adapters.tunnels.relay_process import has_exited, last_line, wait_for_exit
 from ktui.adapters.tunnels.tunnel import UNKNOWN_HOST, Tunnel, TunnelError, tunnel_error
 from ktui.adapters.tunnels.watchdog import ProcessWatchdog

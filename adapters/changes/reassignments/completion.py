@@ -13,9 +13,9 @@ from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrott
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.formats import counted
-from ktui.adapters.common.loops import Attempts
 from ktui.adapters.placement.model import Replicas
 
 _POLL_INTERVAL_FACTOR: Final = 5

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.loops import Attempts
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.sandbox.connect.worker_properties import connect_replication_factor, connector_files_dir
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.spec import HOST, Role

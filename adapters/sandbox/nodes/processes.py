@@ -12,7 +12,7 @@ from enum import Enum, auto
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.loops import Attempts
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.sandbox.state import ProcessIdentity
 from ktui.frozen import frozen
 

@@ -10,9 +10,9 @@ from math import inf
 from typing import TYPE_CHECKING, Final, Protocol
 
 from ktui.adapters.client.connections.blocking.policy import Outage, Reach
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
-from ktui.adapters.common.loops import Attempts
 from ktui.adapters.zookeeper.configs.discovery import CLOSED, find_server, probe_tls_ports
 from ktui.adapters.zookeeper.configs.route import (
     NO_ACCESS_RETRY_S,

@@ -1,13 +1,16 @@
-"""The backoff formula, and the reconnect backoff of an address."""
+"""The backoff formula, attempts within a time limit, and the reconnect backoff of an address."""
 
 from __future__ import annotations
 
+import asyncio
+import time
 from unittest.mock import patch
 
 import pytest
 
-from ktui.adapters.common.backoff import Backoff, ReconnectBackoff
+from ktui.adapters.common.backoff import Attempts, Backoff, ReconnectBackoff
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
+from tests.support.virtual_time import run_virtual
 
 SILENT = ConnectError("h:1", ConnectStep.CONNECT, "no response within 3 s", FailureKind.TIMEOUT)
 REFUSED = ConnectError("h:1", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
@@ -68,3 +71,48 @@ def test_resetting_the_reconnect_backoff_clears_the_last_error() -> None:
     back_off.reset()
     assert back_off.active_error() is None
     assert back_off.error is None
+
+
+@pytest.mark.parametrize(
+    ("within_s", "work_s", "ends_on_time", "starts"),
+    [
+        (0, 0, False, [0]),
+        (5, 0, False, [0, 1, 3, 7]),
+        (5, 0, True, [0, 1, 3, 5]),
+        (5, 2, False, [0, 3]),
+        (5, 9, False, [0]),
+    ],
+)
+def test_attempts_start_until_one_ends_after_the_limit(
+    monkeypatch: pytest.MonkeyPatch, within_s: float, work_s: float, ends_on_time: bool, starts: list[float]
+) -> None:
+    async def attempt() -> dict[int, float]:
+        started = {}
+        async for number in Attempts(within_s, Backoff(1).delay_s, ends_on_time=ends_on_time):
+            started[number] = time.monotonic()
+            await asyncio.sleep(work_s)
+        return started
+
+    assert run_virtual(attempt(), monkeypatch) == dict(enumerate(starts))
+
+
+def test_restart_extends_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def attempt() -> float:
+        attempts = Attempts(3, 1)
+        async for number in attempts:
+            if number == 2:
+                attempts.restart()
+        assert not attempts.has_time
+        return time.monotonic()
+
+    assert run_virtual(attempt(), monkeypatch) == 5
+
+
+def test_attempts_in_a_thread_pause_until_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    pauses: list[float] = []
+    with monkeypatch.context() as clock:
+        clock.setattr(time, "sleep", pauses.append)
+        clock.setattr(time, "monotonic", lambda: sum(pauses))
+        numbers = list(Attempts(5, 2))
+    assert numbers == [0, 1, 2, 3]
+    assert pauses == [2, 2, 2]

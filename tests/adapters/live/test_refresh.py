@@ -13,7 +13,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from ktui import adapters
-from ktui.adapters.common.loops import PollLoop
+from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.connectors.worker import ConnectWorker
 from ktui.adapters.live.connect import make_cluster
