@@ -216,7 +216,7 @@ class OpenCluster:
         from ktui.adapters.cluster.problems.notes import check_single_replica_topics
 
         topics = (
-            snapshot.topics.get(note.about.topic or "") for note in check_single_replica_topics(snapshot)
+            snapshot.topics.get(note.subject.topic or "") for note in check_single_replica_topics(snapshot)
         )
         names = [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]
         if names and await self.reads_configs_safely():  # A note is not worth a broker's thread.

@@ -18,7 +18,7 @@ from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.connectors.worker import ConnectWorker
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.transactions.poller import TransactionPoller
-from tests.support.network.simulated_cluster import SimulatedCluster
+from tests.support.network.distant_cluster import DistantCluster
 
 START_UP_S = 5.0
 """The simulated time from which only a refresh starts a poll."""
@@ -41,7 +41,7 @@ def test_refresh_makes_every_poller_poll_at_once(monkeypatch: pytest.MonkeyPatch
 
     monkeypatch.setattr(PollLoop, "_sleep_unless_hurried", sleep_until_hurried)
     monkeypatch.setattr(ConnectWorker, "connectors", AsyncMock(return_value=()))
-    brokers = SimulatedCluster(round_trip_s=0.01)
+    brokers = DistantCluster(round_trip_s=0.01)
 
     async def scenario() -> None:
         cluster = make_cluster(replace(brokers.target, connect=(WebAddress("http://127.0.0.1:1"),)))

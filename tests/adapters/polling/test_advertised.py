@@ -97,7 +97,7 @@ def test_cluster_list_shows_a_cluster_as_unreachable_until_an_advertised_address
     )
     known = make_known_clusters(profile("a", server.address))
     silent = wait_for_summary(known, "a", lambda glance: glance.health is ClusterHealth.SILENT)
-    assert silent.blocked_reason == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
+    assert silent.failure_label == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
     del server.elsewhere[3]
     known.by_name["a"].refresh(with_login=False)
     wait_for_summary(known, "a", lambda glance: glance.is_responding)
