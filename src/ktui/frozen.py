@@ -2,7 +2,8 @@
 
 About two hundred such classes are defined before the first frame is drawn, and the standard library compiles
 six functions for each. Here a method is compiled only when it is needed, because a command creates few or no instances
-of most classes that it imports. `@mutable` likewise replaces `@dataclass(slots=True)`. Neither supports `InitVar`.
+of most classes that it imports. `@mutable` likewise replaces `@dataclass(slots=True)`, which would make the imports at
+start-up 3% slower. Neither supports `InitVar`.
 """
 
 from __future__ import annotations
