@@ -37,6 +37,7 @@ from ktui.adapters.common.errors import (
     ConnectionLostError,
     NotSupportedError,
     ProtocolError,
+    RequestError,
     UnknownOutcomeError,
 )
 from ktui.adapters.common.state_directory import (
@@ -147,7 +148,9 @@ def _has_timed_out(response: object) -> bool:
         if isinstance(response, list | tuple)
         else (response,)
     )
-    return any(isinstance(part, ChangeResult) and part.code == ErrorCode.REQUEST_TIMED_OUT for part in parts)
+    return ErrorCode.REQUEST_TIMED_OUT in (
+        part.code for part in parts if isinstance(part, ChangeResult | RequestError)
+    )
 
 
 class ChangeTimers(Protocol):

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
-from unittest.mock import Mock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.changes.connectors.offsets_operation import ConnectorOffsetsOperation
 from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
-from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import ChangeStage
 from ktui.adapters.changes.quorum.voter_operation import VoterOperation
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.polling.scope import CHANGE, LIVE
 from tests.adapters.changes.examples import EXAMPLES
 
@@ -65,3 +69,15 @@ def test_operation_on_group_offsets_must_implement_every_step() -> None:
 )
 def test_operation_cannot_omit_the_checks_of_its_base_class(base, steps) -> None:
     assert steps <= base.__abstractmethods__
+
+
+@pytest.mark.parametrize(
+    ("code", "is_lost"), [(ErrorCode.REQUEST_TIMED_OUT, True), (ErrorCode.INVALID_REQUEST, False)]
+)
+async def test_timeout_in_any_part_of_a_response_is_no_refusal(code: ErrorCode, is_lost: bool) -> None:
+    """The responses to ACL changes hold errors, and all others hold results."""
+    context = ApplyContext(Mock(), WaitPolicy(), 1.0, lambda progress: None)
+    error = RequestError(code, code.name, "from the broker")
+    for response in (ChangeResult(code), {"a": ChangeResult(), "b": ChangeResult(code)}, [None, error]):
+        received, lost = await context.await_response(AsyncMock(return_value=response)())
+        assert (received is None, lost is not None) == (is_lost, is_lost)
