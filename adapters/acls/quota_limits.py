@@ -19,8 +19,8 @@ class QuotaType:
     """The display name. With hyphens instead of spaces, it is also the option name."""
     unit: str
     """The suffix for values. It is empty for byte rates, whose unit depends on the value."""
-    is_of_addresses: bool = False
-    is_by_broker: bool = True
+    is_per_ip: bool = False
+    is_per_broker: bool = True
     """Whether each broker enforces the quota separately."""
 
     @property
@@ -32,8 +32,10 @@ class QuotaType:
 PRODUCER: Final = QuotaType("producer_byte_rate", "producer rate", "")
 CONSUMER: Final = QuotaType("consumer_byte_rate", "consumer rate", "")
 REQUESTS: Final = QuotaType("request_percentage", "request percentage", "%")
-MUTATIONS: Final = QuotaType("controller_mutation_rate", "controller mutation rate", "/s", is_by_broker=False)
-CONNECTIONS: Final = QuotaType("connection_creation_rate", "connection rate", "/s", is_of_addresses=True)
+MUTATIONS: Final = QuotaType(
+    "controller_mutation_rate", "controller mutation rate", "/s", is_per_broker=False
+)
+CONNECTIONS: Final = QuotaType("connection_creation_rate", "connection rate", "/s", is_per_ip=True)
 LIMITS: Final = (PRODUCER, CONSUMER, REQUESTS, MUTATIONS, CONNECTIONS)
 BY_KEY: Final[Mapping[str, QuotaType]] = {limit.key: limit for limit in LIMITS}
 

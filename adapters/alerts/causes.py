@@ -186,7 +186,7 @@ def problem_observations(state: ClusterState, annotate: Annotate) -> Iterator[Ob
                 annotations=annotate(problem) if problem.counts else {},
                 subject=_alert_subject(problem),
                 since=problem.since,
-                held_from=_pending_from(problem, state.groups),
+                pending_since=_pending_from(problem, state.groups),
                 is_explained=not problem.counts,
                 is_planned=is_broker_down and subject.broker in leaving,
                 is_capped=subject.group is not None or subject.connector is not None,

@@ -28,7 +28,7 @@ class Observation:
     subject: str | None = None
     """The broker, topic or group to check for recovery."""
     since: float | None = None
-    held_from: float | None = None
+    pending_since: float | None = None
     """The start of the pending period, for problems that are listed only after they have lasted for a while."""
     is_explained: bool = False
     is_planned: bool = False

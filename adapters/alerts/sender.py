@@ -66,7 +66,7 @@ class AlertSender:
     @property
     def undelivered(self) -> list[AlertEntry]:
         """Return the entries whose current state this receiver has not accepted yet."""
-        return [entry for entry in self._tracker.entries if entry.is_owed_to(self.receiver.id)]
+        return [entry for entry in self._tracker.entries if entry.is_undelivered_to(self.receiver.id)]
 
     def wake(self) -> None:
         """Trigger a delivery now, because alerts have changed."""
@@ -136,7 +136,7 @@ class AlertSender:
             key = fingerprint(entry.alert)
             if len(refused_starts) >= limits.get(entry, MAX_REJECTIONS_PER_ROUND) or key in refused_starts:
                 continue
-            if self.receiver.id not in entry.knows_start:
+            if self.receiver.id not in entry.firing_sent_to:
                 if error := await self._try_send(entry, replace(entry.alert, ends_at=None)):
                     refused_starts[key] = error
                     continue
@@ -173,9 +173,9 @@ class AlertSender:
         superseded: list[tuple[AlertEntry, Alert]] = []
         for entry in reversed(self._tracker.entries):
             key = fingerprint(entry.alert)
-            if key in fired_again and entry.is_owed_to(self.receiver.id):
+            if key in fired_again and entry.is_undelivered_to(self.receiver.id):
                 superseded.append((entry, entry.alert))
-            if self.receiver.id in entry.knows_start:
+            if self.receiver.id in entry.firing_sent_to:
                 fired_again.add(key)
         if superseded:
             self._mark_delivered(superseded)

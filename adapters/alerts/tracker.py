@@ -42,15 +42,15 @@ class AlertEntry:
     """An alert, with the IDs of the receivers that have accepted its start and its resolution."""
 
     alert: Alert
-    knows_start: set[str] = field(default_factory=set)
-    knows_end: set[str] = field(default_factory=set)
+    firing_sent_to: set[str] = field(default_factory=set)
+    resolved_sent_to: set[str] = field(default_factory=set)
     repeat_until: float = 0.0
     """The time until which the resolved alert is resent to Alertmanagers."""
     id: str = field(default_factory=lambda: uuid4().hex)
 
-    def is_owed_to(self, receiver: str) -> bool:
+    def is_undelivered_to(self, receiver: str) -> bool:
         """Return whether the receiver has yet to accept the alert's current state, firing or resolved."""
-        return receiver not in (self.knows_start if self.alert.ends_at is None else self.knows_end)
+        return receiver not in (self.firing_sent_to if self.alert.ends_at is None else self.resolved_sent_to)
 
 
 class Receipt(NamedTuple):
@@ -63,7 +63,7 @@ class Receipt(NamedTuple):
 
     def apply_to(self, entry: AlertEntry) -> None:
         """Mark the entry as delivered to this receipt's receiver."""
-        (entry.knows_end if self.is_resolved else entry.knows_start).add(self.receiver_id)
+        (entry.resolved_sent_to if self.is_resolved else entry.firing_sent_to).add(self.receiver_id)
         entry.repeat_until = max(entry.repeat_until, self.repeat_until)
 
 
@@ -74,7 +74,7 @@ class _Cause:
     kind: str
     subject: str | None
     since: float
-    held_from: float | None
+    pending_since: float | None
     """The start of the pending period, or None while another problem explains this one."""
     recovered_from: float | None = None
     """The time since which the cause has been confirmed gone, or None."""
@@ -174,7 +174,7 @@ class AlertTracker:
             return None if at is None else at + step_s
 
         for cause in self._causes.values():
-            cause.held_from = shifted(cause.held_from)
+            cause.pending_since = shifted(cause.pending_since)
             cause.recovered_from = shifted(cause.recovered_from)
             cause.absent_from = shifted(cause.absent_from)
             self.is_changed = True
@@ -201,7 +201,7 @@ class AlertTracker:
         retained = [
             entry
             for entry in self._ended
-            if (any(map(entry.is_owed_to, receivers)) or now < entry.repeat_until)
+            if (any(map(entry.is_undelivered_to, receivers)) or now < entry.repeat_until)
             and now - (entry.alert.ends_at or 0.0) < MAX_UNDELIVERED_AGE_S
         ]
         self.is_changed |= len(retained) < len(self._ended)
@@ -209,7 +209,9 @@ class AlertTracker:
 
     def mark_delivered(self, entry: AlertEntry, receipt: Receipt) -> None:
         """Record a delivery, unless it only repeated an earlier one."""
-        if receipt.receiver_id not in (entry.knows_end if receipt.is_resolved else entry.knows_start):
+        if receipt.receiver_id not in (
+            entry.resolved_sent_to if receipt.is_resolved else entry.firing_sent_to
+        ):
             receipt.apply_to(entry)
             self.receipts.append(receipt)
 
@@ -232,7 +234,7 @@ class AlertTracker:
     ) -> list[Alert]:
         """Update a cause that is currently observed, and return the alerts that fire or resolve as a result."""
         cause = self._track_cause(observation, now)
-        if cause.held_from is None:
+        if cause.pending_since is None:
             self._steady.pop(observation.cause, None)
             self._warning_since.pop(observation.cause, None)
             return []
@@ -241,7 +243,9 @@ class AlertTracker:
             entry.alert = replace(entry.alert, annotations=observation.annotations)
         is_critical_due = self._is_critical_due(observation, steady_s, now)
         if not cause.entries:
-            is_due = now - cause.held_from >= _pending_period_s(cause, observation) and steady_s >= SETTLE_S
+            is_due = (
+                now - cause.pending_since >= _pending_period_s(cause, observation) and steady_s >= SETTLE_S
+            )
             is_due = is_due if is_critical_due is None else is_critical_due
             return self._fire_first(cause, observation, now) if is_due else []
         if cause.entries[-1].alert.severity is Severity.RED:
@@ -347,29 +351,29 @@ class AlertTracker:
             self.is_changed = True
             if (
                 cause.is_pending
-                and now - (cause.held_from or now) >= _pending_period_s(cause, observation) + FORGET_S
+                and now - (cause.pending_since or now) >= _pending_period_s(cause, observation) + FORGET_S
             ):
                 cause = None
         if cause is None or (cause.is_pending and _is_another_state(cause, observation)):
             since = observation.since or now
-            held_from = observation.held_from or now
+            pending_since = observation.pending_since or now
             cause = self._causes[observation.cause] = _Cause(
-                observation.kind, observation.subject, since, held_from
+                observation.kind, observation.subject, since, pending_since
             )
             self.is_changed = True
-        before = cause.held_from, cause.absent_from, cause.is_planned
+        before = cause.pending_since, cause.absent_from, cause.is_planned
         absent_s = 0.0 if cause.absent_from is None else max(0.0, now - cause.absent_from)
-        held_from = now if cause.held_from is None else min(cause.held_from + absent_s, now)
+        pending_since = now if cause.pending_since is None else min(cause.pending_since + absent_s, now)
         since = observation.since or now
         if observation.kind == ProblemKind.GROUP_STUCK and (absent_s or since < cause.since):
             # What passed for a deployment has turned out to be part of the stall.
             cause.since = min(since, cause.since)
-            held_from = min(held_from, observation.held_from or now)
-        cause.held_from = None if observation.is_explained else held_from
+            pending_since = min(pending_since, observation.pending_since or now)
+        cause.pending_since = None if observation.is_explained else pending_since
         cause.recovered_from = cause.absent_from = None
         cause.state = observation.state
         cause.is_planned |= observation.is_planned
-        self.is_changed |= before != (cause.held_from, cause.absent_from, cause.is_planned)
+        self.is_changed |= before != (cause.pending_since, cause.absent_from, cause.is_planned)
         return cause
 
     def _handle_recovery(self, name: str, cause: _Cause, now: float) -> list[Alert]:
@@ -413,7 +417,7 @@ class AlertTracker:
                 kind=str(stored["kind"]),
                 subject=stored["subject"] and str(stored["subject"]),
                 since=float(stored["since"]),
-                held_from=_optional_float(stored["held_from"]),
+                pending_since=_optional_float(stored["held_from"]),
                 recovered_from=_optional_float(stored["well_from"]),
                 is_planned=bool(stored["is_planned"]),
                 entries=list(map(_parse_entry, stored["entries"])),
@@ -481,7 +485,7 @@ def _serialize_cause(cause: _Cause) -> object:
         "kind": cause.kind,
         "subject": cause.subject,
         "since": cause.since,
-        "held_from": cause.held_from,
+        "held_from": cause.pending_since,
         "well_from": cause.recovered_from,
         "is_planned": cause.is_planned,
         "entries": list(map(_serialize_entry, cause.entries)),
@@ -501,8 +505,8 @@ def _serialize_entry(entry: AlertEntry) -> object:
         "starts_at": entry.alert.starts_at,
         "annotations": entry.alert.annotations,
         "ends_at": entry.alert.ends_at,
-        "knows_start": [*entry.knows_start],
-        "knows_end": [*entry.knows_end],
+        "knows_start": [*entry.firing_sent_to],
+        "knows_end": [*entry.resolved_sent_to],
         "repeat_until": entry.repeat_until,
         "id": entry.id,
     }

@@ -11,7 +11,7 @@ from ktui.adapters.authentication.config_providers import PLACEHOLDER, PROVIDERS
 from ktui.adapters.authentication.file_formats import misread_reason, read_client_properties
 from ktui.adapters.authentication.jaas_file import kafka_opts_jaas_file
 from ktui.adapters.authentication.property_aliases import FILE_PROPERTIES, with_java_names
-from ktui.adapters.authentication.property_uses import PropertyUse, account_for
+from ktui.adapters.authentication.property_uses import PropertyUse, classify_properties
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
@@ -38,12 +38,12 @@ class ClientFile:
         }
         self._entries = with_java_names(entries, path)
         self._properties = PropertyValues(self._entries, path)
-        self._misread = misread_reason(self._entries)
+        self._wrong_format_reason = misread_reason(self._entries)
 
     def bootstrap_servers(self) -> tuple[Address, ...]:
         """Return the brokers that the file names. Raises ConfigError with the reason if there are none."""
-        if self._misread:
-            raise ConfigError(f"{self._path} {self._misread}")
+        if self._wrong_format_reason:
+            raise ConfigError(f"{self._path} {self._wrong_format_reason}")
         for key in _ADDRESS_KEYS:
             if text := self._properties.text(key):
                 return parse_addresses(text, self._properties.where(key))
@@ -51,12 +51,12 @@ class ClientFile:
 
     def property_uses(self) -> tuple[PropertyUse, ...]:
         """Return the use of each property, or nothing for a file that is not a client's, which has its own note."""
-        return () if self._misread else account_for(self._written)
+        return () if self._wrong_format_reason else classify_properties(self._written)
 
     def notes(self) -> Iterator[str]:
         """Yield a message for each way in which the connection may differ from what the user expects."""
-        if self._misread:
-            yield f"Connecting with PLAINTEXT: {self._path} {self._misread}."
+        if self._wrong_format_reason:
+            yield f"Connecting with PLAINTEXT: {self._path} {self._wrong_format_reason}."
         if (module := kafka_opts_login(self._properties)) is not None:
             yield f"Authenticating as {module.principal}, from {kafka_opts_jaas_file()} (KAFKA_OPTS)."
         for key, entry in self._entries.items():

@@ -139,7 +139,7 @@ _IGNORED: Final = (
 _PROPERTY_NAME: Final = re.compile(r"[a-z]{1,20}(?:[._-][a-z]{1,20}){1,9}")
 
 
-def account_for(
+def classify_properties(
     entries: Mapping[str, PropertyEntry], *, supplies_brokers: bool = True
 ) -> tuple[PropertyUse, ...]:
     """Return the use of each property, under the name that it was written with."""

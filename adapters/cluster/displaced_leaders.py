@@ -24,7 +24,7 @@ def count_displaced_leaders(topics: TopicMap) -> Mapping[int, int]:
         if not chunk.health.not_preferred_leader:
             continue
         tables = [topic.table for topic in chunk.topics if topic.health.not_preferred_leader]
-        _, kinds = select_partitions_to_classify(tables, is_strict=False)
+        _, kinds = select_partitions_to_classify(tables, is_min_isr_strict=False)
         for (leader, replicas, isr), count in Counter(kinds).items():
             assigned = lookup_replicas(replicas)
             if can_elect_preferred(leader, assigned, lookup_replicas(isr)):

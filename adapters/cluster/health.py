@@ -108,24 +108,27 @@ def _unpack_health(number: int) -> PartitionHealth:
     )
 
 
-def classify_partition(partition: Partition, min_isr: int | None, is_strict: bool) -> PartitionClass:
+def classify_partition(partition: Partition, min_isr: int | None, is_min_isr_strict: bool) -> PartitionClass:
     """Return the health class of a partition. `min_isr` is None if it is unknown.
 
-    See `TopicSettings` for `is_strict`. `Topic.class_of` supplies both arguments.
+    `is_min_isr_strict` means that brokers do not cap min ISR at the replica count, as before Kafka 3.7.
+    `Topic.class_of` supplies both arguments.
     """
     if partition.leader == NO_LEADER:
         return PartitionClass.OFFLINE
-    return _classify_by_isr(len(partition.isr), len(partition.replicas), min_isr, is_strict)
+    return _classify_by_isr(len(partition.isr), len(partition.replicas), min_isr, is_min_isr_strict)
 
 
-def effective_min_isr(min_isr: int, replicas: int, is_strict: bool) -> int:
+def effective_min_isr(min_isr: int, replicas: int, is_min_isr_strict: bool) -> int:
     """Return the ISR size that acks=all writes need (see `min_isr.py`)."""
-    return min_isr if is_strict else min(min_isr, replicas)
+    return min_isr if is_min_isr_strict else min(min_isr, replicas)
 
 
-def _classify_by_isr(in_sync: int, replicas: int, min_isr: int | None, is_strict: bool) -> PartitionClass:
+def _classify_by_isr(
+    in_sync: int, replicas: int, min_isr: int | None, is_min_isr_strict: bool
+) -> PartitionClass:
     """Return the health class of a partition that has a leader, from its ISR size and replica count."""
-    effective = None if min_isr is None else effective_min_isr(min_isr, replicas, is_strict)
+    effective = None if min_isr is None else effective_min_isr(min_isr, replicas, is_min_isr_strict)
     if effective is not None and in_sync < effective:
         return PartitionClass.UNDER_MIN_ISR
     if in_sync >= replicas:
@@ -143,15 +146,15 @@ class _PackedHealthCache(dict[PartitionHealthKey, int]):
     A cluster has few distinct keys.
     """
 
-    def __init__(self, min_isr: int | None, is_strict: bool) -> None:
+    def __init__(self, min_isr: int | None, is_min_isr_strict: bool) -> None:
         super().__init__()
         self._min_isr = min_isr
-        self._is_strict = is_strict
+        self._is_min_isr_strict = is_min_isr_strict
 
     def __missing__(self, key: PartitionHealthKey) -> int:
         if len(self) >= _MAX_CACHE_ENTRIES:
             self.clear()
-        counts = self[key] = _packed_partition_health(*key, self._min_isr, self._is_strict)
+        counts = self[key] = _packed_partition_health(*key, self._min_isr, self._is_min_isr_strict)
         return counts
 
 
@@ -159,22 +162,22 @@ _health_cache: Callable[[int | None, bool], _PackedHealthCache] = lru_cache(maxs
 """Returns the cache for a min.insync.replicas value and strictness."""
 
 
-def is_isr_short(replicas_number: int, isr_number: int) -> bool:
-    return len(lookup_replicas(isr_number)) < len(lookup_replicas(replicas_number))
+def is_isr_short(replica_set_id: int, isr_set_id: int) -> bool:
+    return len(lookup_replicas(isr_set_id)) < len(lookup_replicas(replica_set_id))
 
 
 def _packed_partition_health(
-    leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
+    leader: int, replica_set_id: int, isr_set_id: int, min_isr: int | None, is_min_isr_strict: bool
 ) -> int:
     """Return the packed health counts that a single partition contributes."""
     if leader < NO_LEADER:
         return _pack_health(PartitionHealth(not_loaded=1))
-    replicas = lookup_replicas(replicas_number)
-    isr = lookup_replicas(isr_number)
-    is_under_replicated = is_isr_short(replicas_number, isr_number)
+    replicas = lookup_replicas(replica_set_id)
+    isr = lookup_replicas(isr_set_id)
+    is_under_replicated = is_isr_short(replica_set_id, isr_set_id)
     partition_class = PartitionClass.OFFLINE
     if leader != NO_LEADER:
-        partition_class = _classify_by_isr(len(isr), len(replicas), min_isr, is_strict)
+        partition_class = _classify_by_isr(len(isr), len(replicas), min_isr, is_min_isr_strict)
     return _pack_health(
         PartitionHealth(
             offline=int(partition_class is PartitionClass.OFFLINE),
@@ -204,16 +207,18 @@ def _health_keys(table: bytes) -> Iterator[PartitionHealthKey]:
     )
 
 
-def compute_health(table: bytes, min_isr: int | None, moving: int = 0, *, is_strict: bool) -> PartitionHealth:
+def compute_health(
+    table: bytes, min_isr: int | None, moving: int = 0, *, is_min_isr_strict: bool
+) -> PartitionHealth:
     """Return the health counts of a partition table, or the shared `ALL_HEALTHY` object if all counts are zero."""
     total = _pack_health(PartitionHealth(moving=moving)) if moving else 0
-    if is_strict or not _is_trivially_healthy(table):
-        total += sum(map(_health_cache(min_isr, is_strict).__getitem__, _health_keys(table)))
+    if is_min_isr_strict or not _is_trivially_healthy(table):
+        total += sum(map(_health_cache(min_isr, is_min_isr_strict).__getitem__, _health_keys(table)))
     return _unpack_health(total)
 
 
 def compute_health_batch(
-    tables: Sequence[bytes], min_isr: int | None, is_strict: bool = False
+    tables: Sequence[bytes], min_isr: int | None, is_min_isr_strict: bool = False
 ) -> Iterator[PartitionHealth]:
     """Yield the health counts of each table, for tables with the same min ISR.
 
@@ -225,27 +230,27 @@ def compute_health_batch(
         group.append(table)
         rows += count_partitions(table)
         if rows >= _BATCH_PARTITIONS:
-            yield from _classify_batch(group, min_isr, is_strict)
+            yield from _classify_batch(group, min_isr, is_min_isr_strict)
             group = []
             rows = 0
-    yield from _classify_batch(group, min_isr, is_strict)
+    yield from _classify_batch(group, min_isr, is_min_isr_strict)
 
 
 def _classify_batch(
-    tables: Sequence[bytes], min_isr: int | None, is_strict: bool
+    tables: Sequence[bytes], min_isr: int | None, is_min_isr_strict: bool
 ) -> Iterable[PartitionHealth]:
     """Return the health counts of each table, classifying all their partitions in one pass."""
-    marks, keys = select_partitions_to_classify(tables, is_strict=is_strict)
+    marks, keys = select_partitions_to_classify(tables, is_min_isr_strict=is_min_isr_strict)
     if not any(marks):
         return repeat(ALL_HEALTHY, len(tables))
-    counts = map(_health_cache(min_isr, is_strict).__getitem__, keys)
+    counts = map(_health_cache(min_isr, is_min_isr_strict).__getitem__, keys)
     ends = list(accumulate(map(count_partitions, tables)))
     pieces = [marks[start:end] for start, end in zip((0, *ends), ends, strict=False)]
     return [_unpack_health(sum(islice(counts, len(piece) - piece.count(0)))) for piece in pieces]
 
 
 def select_partitions_to_classify(
-    tables: Sequence[bytes], *, is_strict: bool
+    tables: Sequence[bytes], *, is_min_isr_strict: bool
 ) -> tuple[bytes, Iterator[PartitionHealthKey]]:
     """Return a mask of the partitions that need classifying, and the leader, replicas and ISR of each of them.
 
@@ -255,7 +260,7 @@ def select_partitions_to_classify(
     leaders, replicas, isr = (
         joined_columns(tables, column_id) for column_id in (Column.LEADER, Column.REPLICAS, Column.ISR)
     )
-    if is_strict:
+    if is_min_isr_strict:
         return b"\1" * len(leaders), zip(leaders, replicas, isr, strict=True)
     marks = difference_mask(len(leaders), (replicas, isr), (leaders, preferred_leader_column(replicas)))
     if 2 * marks.count(0) < len(marks):
@@ -266,11 +271,11 @@ def select_partitions_to_classify(
 
 
 def update_health(
-    before: PartitionHealth, rows: bytes, min_isr: int | None, is_strict: bool = False
+    before: PartitionHealth, rows: bytes, min_isr: int | None, is_min_isr_strict: bool = False
 ) -> PartitionHealth:
     """Return a topic's health counts after applying the changed partition rows to `before`."""
     step = 0
-    cache = _health_cache(min_isr, is_strict)
+    cache = _health_cache(min_isr, is_min_isr_strict)
     for _, leader, _, isr, leader_now, _, isr_now, replicas in unpack_changed_rows(rows):
         step += cache[leader_now, replicas, isr_now] - cache[leader, replicas, isr]
     if not step:
@@ -309,7 +314,7 @@ def _packed_sum(parts: Iterable[PartitionHealth]) -> int:
 
 @lru_cache(maxsize=65536)
 def classify_by_numbers(
-    leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
+    leader: int, replica_set_id: int, isr_set_id: int, min_isr: int | None, is_min_isr_strict: bool
 ) -> PartitionClass:
     """Return a partition's health class from its raw column values. A partition that is not loaded counts as OK."""
     if leader < NO_LEADER:
@@ -317,18 +322,18 @@ def classify_by_numbers(
     if leader == NO_LEADER:
         return PartitionClass.OFFLINE
     return _classify_by_isr(
-        len(lookup_replicas(isr_number)), len(lookup_replicas(replicas_number)), min_isr, is_strict
+        len(lookup_replicas(isr_set_id)), len(lookup_replicas(replica_set_id)), min_isr, is_min_isr_strict
     )
 
 
 def unhealthy_partitions(
-    table: bytes, min_isr: int | None, is_strict: bool = False
+    table: bytes, min_isr: int | None, is_min_isr_strict: bool = False
 ) -> Iterator[tuple[int, PartitionClass]]:
     """Yield the index and class of each loaded partition that is not OK.
 
     `Topic.unhealthy_partitions` supplies the settings.
     """
     for index, key in enumerate(_health_keys(table)):
-        partition_class = classify_by_numbers(*key, min_isr, is_strict)
+        partition_class = classify_by_numbers(*key, min_isr, is_min_isr_strict)
         if partition_class is not PartitionClass.OK:
             yield index, partition_class

@@ -84,7 +84,7 @@ class _UnhealthyTopicHistory:
 
 def _is_only_strictness_update(old: Topic, new: Topic) -> bool:
     """Return whether the topics differ only in how min ISR is enforced, because the broker releases became known."""
-    return old.table is new.table and old.settings.is_strict is not new.settings.is_strict
+    return old.table is new.table and old.settings.is_min_isr_strict is not new.settings.is_min_isr_strict
 
 
 class ProblemsSince(Mapping[tuple[str, int], float]):

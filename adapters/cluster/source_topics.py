@@ -292,7 +292,7 @@ def _diff_with_rows(current: Topic, table: bytes, rows: bytes) -> TopicDiff:
         return TopicDiff(current, current.with_table(table, None), rows)
     health = current.health
     if rows and not current.is_deleting:
-        health = update_health(health, rows, current.settings.min_isr, current.settings.is_strict)
+        health = update_health(health, rows, current.settings.min_isr, current.settings.is_min_isr_strict)
     return TopicDiff(current, current.with_table(table, health), rows)
 
 

@@ -45,7 +45,7 @@ class TopicSettings:
     retention_ms: int | None = None
     retention_bytes: int | None = None
     cleanup_policy: str | None = None
-    is_strict: bool = False
+    is_min_isr_strict: bool = False
     """Whether brokers reject writes if there are fewer replicas than `min_isr`, as before Kafka 3.7 (see
     `min_isr.py`).
     """
@@ -116,7 +116,7 @@ class Topic:
             if not self.is_deleting:
                 table = table_to_classify(self)
                 health = compute_health(
-                    table, settings.min_isr, len(self.moving), is_strict=settings.is_strict
+                    table, settings.min_isr, len(self.moving), is_min_isr_strict=settings.is_min_isr_strict
                 )
             object.__setattr__(self, "cached_health", health)
         return health
@@ -130,16 +130,16 @@ class Topic:
         """Return the health class of one of this topic's partitions."""
         if self.is_deleting or (self.moving and partition.index in _copying_partitions(self)):
             return PartitionClass.OK
-        return classify_partition(partition, self.settings.min_isr, self.settings.is_strict)
+        return classify_partition(partition, self.settings.min_isr, self.settings.is_min_isr_strict)
 
     def unhealthy_partitions(self) -> Iterator[tuple[int, PartitionClass]]:
         """Yield the index and class of each loaded partition that is not OK."""
         table = b"" if self.is_deleting else table_to_classify(self)
-        return unhealthy_partitions(table, self.settings.min_isr, self.settings.is_strict)
+        return unhealthy_partitions(table, self.settings.min_isr, self.settings.is_min_isr_strict)
 
     def mark_healthy(self) -> Topic:
         """Record that every partition is fully in sync and has its preferred leader, and return this topic."""
-        if not (self.moving or self.settings.is_strict):
+        if not (self.moving or self.settings.is_min_isr_strict):
             object.__setattr__(self, "cached_health", ALL_HEALTHY)
         return self
 
@@ -157,9 +157,14 @@ class Topic:
         if settings == previous:
             return self
         health = self.cached_health
-        has_min_isr_changed = (settings.min_isr, settings.is_strict) != (previous.min_isr, previous.is_strict)
+        has_min_isr_changed = (settings.min_isr, settings.is_min_isr_strict) != (
+            previous.min_isr,
+            previous.is_min_isr_strict,
+        )
         may_matter = (
-            settings.is_strict or previous.is_strict or (health is not None and health.under_replicated)
+            settings.is_min_isr_strict
+            or previous.is_min_isr_strict
+            or (health is not None and health.under_replicated)
         )
         if has_min_isr_changed and (may_matter or self.moving):
             health = None
@@ -218,7 +223,10 @@ def _copying_partitions(topic: Topic) -> frozenset[int]:
         row.index
         for row in rows
         if is_copying(
-            row, classify_partition(row, settings.min_isr, settings.is_strict), adding.get(row.index), factor
+            row,
+            classify_partition(row, settings.min_isr, settings.is_min_isr_strict),
+            adding.get(row.index),
+            factor,
         )
     )
 
@@ -239,9 +247,9 @@ def precompute_health(topics: Iterable[Topic]) -> None:
     for topic in topics:
         if topic.cached_health is None and not (topic.moving or topic.is_deleting):
             settings = topic.settings
-            pending.setdefault((settings.min_isr, settings.is_strict), []).append(topic)
-    for (min_isr, is_strict), group in pending.items():
-        counts = compute_health_batch([topic.table for topic in group], min_isr, is_strict)
+            pending.setdefault((settings.min_isr, settings.is_min_isr_strict), []).append(topic)
+    for (min_isr, is_min_isr_strict), group in pending.items():
+        counts = compute_health_batch([topic.table for topic in group], min_isr, is_min_isr_strict)
         for topic, health in zip(group, counts, strict=True):
             object.__setattr__(topic, "cached_health", health)
 

@@ -488,5 +488,8 @@ def _unavailable_replica_sets(topic: Topic, indexes: Collection[int]) -> Iterato
     for index in indexes:
         if index < len(replicas):
             state = (leaders[index], replicas[index], in_sync[index])
-            if classify_by_numbers(*state, settings.min_isr, settings.is_strict) in UNWRITABLE_CLASSES:
+            if (
+                classify_by_numbers(*state, settings.min_isr, settings.is_min_isr_strict)
+                in UNWRITABLE_CLASSES
+            ):
                 yield replicas[index]

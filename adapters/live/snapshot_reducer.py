@@ -92,7 +92,7 @@ class SnapshotReducer:
         self.snapshot = snapshot or ClusterSnapshot()
         self._sources = SourceStateStore(screen)
         self._settings: dict[str, TopicSettings] = {}
-        self._is_strict = False
+        self._is_min_isr_strict = False
         """Whether any running broker rejects writes if there are fewer replicas than min.insync.replicas."""
         self._moving: Mapping[str, tuple[int, ...]] = {}
         self._adding: Mapping[str, AddingReplicas] = {}
@@ -212,17 +212,21 @@ class SnapshotReducer:
         """
         registered = (broker for brokers in self._sources.registered.values() for broker in brokers)
         up = {broker.id for broker in registered if broker.state is BrokerState.UP}
-        is_strict = any_strict_min_isr(self.brokers.versions.get(broker) for broker in up)
-        if is_strict is not self._is_strict:
-            self._is_strict = is_strict
+        is_min_isr_strict = any_strict_min_isr(self.brokers.versions.get(broker) for broker in up)
+        if is_min_isr_strict is not self._is_min_isr_strict:
+            self._is_min_isr_strict = is_min_isr_strict
             self._store_settings(
                 stamp, {name: self._with_strictness(settings) for name, settings in self._settings.items()}
             )
 
     def _with_strictness(self, settings: TopicSettings) -> TopicSettings:
-        """Return the settings with `is_strict` set according to the brokers' releases."""
-        is_strict = self._is_strict and (settings.min_isr or 0) > 1
-        return settings if settings.is_strict is is_strict else replace(settings, is_strict=is_strict)
+        """Return the settings with `is_min_isr_strict` set according to the brokers' releases."""
+        is_min_isr_strict = self._is_min_isr_strict and (settings.min_isr or 0) > 1
+        return (
+            settings
+            if settings.is_min_isr_strict is is_min_isr_strict
+            else replace(settings, is_min_isr_strict=is_min_isr_strict)
+        )
 
     def forget_topics(self) -> None:
         """Discard all sources' topics after events were lost. The old topics are shown until the sources report

@@ -171,7 +171,7 @@ class LogFollower:
                 is_caught_up = 0 <= until <= tail.applied
                 if is_caught_up and not is_recent(until_at) and retries < _MAX_CATCH_UP_RETRIES:
                     is_caught_up = False
-                    retries = retries + 1
+                    retries += 1
                 if not is_caught_up:
                     pending_fetch = self._start_fetch(tail)
                     await asyncio.sleep(0)

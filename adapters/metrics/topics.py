@@ -121,7 +121,7 @@ def _partition_state_values(topic: Topic) -> dict[MetricFamily, list[int]]:
         UNDER_REPLICATED: under_replicated_flags(topic),
     }
     if (min_isr := topic.settings.min_isr) is not None:
-        needed = [effective_min_isr(min_isr, count, topic.settings.is_strict) for count in counts]
+        needed = [effective_min_isr(min_isr, count, topic.settings.is_min_isr_strict) for count in counts]
         pairs = list(zip(in_sync, needed, strict=True))
         states[UNDER_MIN] = [int(isr_size < required) for isr_size, required in pairs]
         states[AT_MIN] = [int(isr_size == required) for isr_size, required in pairs]

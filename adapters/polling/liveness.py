@@ -140,7 +140,7 @@ class LivenessPoller(Poller):
     async def _is_silent(self, broker: int, timeout_s: float) -> bool | None:
         """Send a probe. Return None if its failure does not show that the broker has stopped responding."""
         limit = self._limits[broker]
-        limit.running = limit.running + 1
+        limit.running += 1
         limit.sent_at = time.monotonic()
         try:
             error = await self._ping(broker, Lane.READ, timeout_s)

@@ -31,7 +31,9 @@ class ProblemKind(StrEnum):
     BROKER_MISSING = "broker-missing"
     BROKER_FENCED = "broker-fenced"
     BROKER_CUT_OFF = "broker-cut-off"
+    """The broker is listed as active, but does not reach the quorum or misses the controller's updates."""
     BROKER_ISOLATED = "broker-isolated"
+    """The broker is running, but does not replicate with some other brokers."""
     DUPLICATE_ADDRESS = "duplicate-address"
     WRONG_ADDRESS = "wrong-address"
     BROKER_NOT_RESPONDING = "broker-not-responding"
@@ -60,13 +62,17 @@ class ProblemKind(StrEnum):
     OPEN_TRANSACTION = "open-transaction"
     MOVE_STUCK = "move-stuck"
     THROTTLE_LEFT = "throttle-left"
+    """A replication throttle is set although no reassignment is running."""
     CERTIFICATE_ENDS = "certificate-ends"
     GROUP_OFF_BY_ONE = "group-off-by-one"
+    """The group commits the offset of the record that it processed, instead of the next."""
     ONE_COPY = "one-copy"
+    """The topic has one replica, or no more replicas than its min ISR."""
     VERSIONS_DIFFER = "versions-differ"
     UPGRADE_NOT_FINALIZED = "upgrade-not-finalized"
     DELETION_WAITS = "deletion-waits"
     LEADERS_AWAY = "leaders-away"
+    """Some partitions are not led by their preferred leader."""
 
 
 CONTROL_PLANE_KINDS: Final = (ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.NO_CONTROLLER)

@@ -71,7 +71,7 @@ class RatesSnapshot:
     """The load that ktui itself puts on the cluster."""
     active_period_s: float = 1.0
     """The sampling interval of active topics. It exceeds one second when there are too many for the traffic budget."""
-    shortened: str | None = None
+    history_note: str | None = None
     """A sentence explaining why the history was shortened, or None if it was not."""
     began: tuple[ActivityChange, ...] = ()
     """Topics that became active after being idle, newest first."""

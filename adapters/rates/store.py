@@ -289,7 +289,7 @@ class RateStore:
             clock=clock,
             own=own,
             active_period_s=active_period_s,
-            shortened=self.truncation_reason,
+            history_note=self.truncation_reason,
             topics=self.topics.snapshot(),
             totals=self.totals.slots.snapshot(),
             partitions=self.partitions.snapshot(),

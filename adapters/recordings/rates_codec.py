@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from array import array
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
 from ktui.adapters.common.errors import ProtocolError
@@ -111,10 +111,16 @@ def _encode_header(view: RatesSnapshot, before: RatesSnapshot) -> dict[str, Any]
     """Encode the timing fields of `view`, and the cluster-wide fields that differ from `before`."""
     encoded: dict[str, Any] = {"at": view.at, "clock": view.clock, "period": view.active_period_s}
     encoded["own"] = None if view.own is None else list(view.own)
-    for name in ("shortened", "began", "stopped", "total_record_sizes", "exact"):
-        value = getattr(view, name)
-        if value != getattr(before, name):
-            encoded[name] = _HEADER_ENCODERS[name](value)
+    if view.history_note != before.history_note:
+        encoded["shortened"] = view.history_note
+    if view.began != before.began:
+        encoded["began"] = list(view.began)
+    if view.stopped != before.stopped:
+        encoded["stopped"] = list(view.stopped)
+    if view.total_record_sizes != before.total_record_sizes:
+        encoded["total_record_sizes"] = _encode_totals_map(view.total_record_sizes)
+    if view.exact != before.exact:
+        encoded["exact"] = [[broker, to_plain(rates)] for broker, rates in view.exact.items()]
     if view.unmeasured is not None:
         encoded["unmeasured"] = list(view.unmeasured)
     return encoded
@@ -125,20 +131,6 @@ def _encode_totals_map(values: Mapping[int | ClusterKey, float]) -> Any:
     return [[_encode_key(key), value] for key, value in values.items()]
 
 
-def _encode_shortened(message: str | None) -> Any:
-    """Return the message about a shortened history unchanged, since it is already valid JSON."""
-    return message
-
-
-_HEADER_ENCODERS: Final[Mapping[str, Callable[[Any], Any]]] = {
-    "shortened": _encode_shortened,
-    "began": list,
-    "stopped": list,
-    "total_record_sizes": _encode_totals_map,
-    "exact": lambda exact: [[broker, to_plain(rates)] for broker, rates in exact.items()],
-}
-
-
 def _apply_header(state: RatesState, encoded: Any) -> None:
     """Update `state` with the fields that `_encode_header` encoded."""
     state.at = encoded["at"]
@@ -147,7 +139,7 @@ def _apply_header(state: RatesState, encoded: Any) -> None:
     state.own = None if encoded["own"] is None else OwnTraffic(*encoded["own"])
     state.unmeasured = UnmeasuredPartitions(*encoded["unmeasured"]) if "unmeasured" in encoded else None
     if "shortened" in encoded:
-        state.shortened = encoded["shortened"]
+        state.history_note = encoded["shortened"]
     for name in ("began", "stopped"):
         if name in encoded:
             setattr(state, name, tuple(ActivityChange(*change) for change in encoded[name]))

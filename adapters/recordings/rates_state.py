@@ -82,7 +82,7 @@ class RatesState:
     clock: float = 0.0
     own: OwnTraffic | None = None
     active_period_s: float = 1.0
-    shortened: str | None = None
+    history_note: str | None = None
     began: tuple[ActivityChange, ...] = ()
     stopped: tuple[ActivityChange, ...] = ()
     topics: ReplayedHistory[str] = field(default_factory=ReplayedHistory)
@@ -123,7 +123,7 @@ class RatesState:
             clock=self.clock,
             own=self.own,
             active_period_s=self.active_period_s,
-            shortened=self.shortened,
+            history_note=self.history_note,
             began=self.began,
             stopped=self.stopped,
             topics=self.topics.snapshot(),

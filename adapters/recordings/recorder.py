@@ -172,7 +172,7 @@ class Recorder:
         )
         self._file.begin_chapter(now, payload, follows_gap=self._follows_gap)
         self._chapter_at = now
-        self._chapters = self._chapters + 1
+        self._chapters += 1
         self._needs_chapter = self._follows_gap = False
         self._skimmer = Skimmer()
 

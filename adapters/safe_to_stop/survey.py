@@ -123,7 +123,7 @@ class StopEffectsCache(dict[tuple[int, int], StopEffects]):
         responding: frozenset[int],
         margin: int,
         min_isr: int | None,
-        is_strict: bool,
+        is_min_isr_strict: bool,
     ) -> None:
         """Create the cache. `stop_of` maps each assessed broker to all brokers that stop with it, including itself."""
         super().__init__()
@@ -131,7 +131,7 @@ class StopEffectsCache(dict[tuple[int, int], StopEffects]):
         self._responsive = responding
         self._margin = margin
         self._min_isr = min_isr
-        self._is_strict = is_strict
+        self._is_min_isr_strict = is_min_isr_strict
         self._known: Final[dict[frozenset[tuple[int, PartitionAfterStop]], StopEffects]] = {}
         self.harmful: Final[set[StopEffects]] = set()
 
@@ -152,7 +152,7 @@ class StopEffectsCache(dict[tuple[int, int], StopEffects]):
     ) -> Iterator[tuple[int, PartitionAfterStop]]:
         """Yield each assessed broker that holds a replica, with the partition's condition after its stop."""
         needed = self._min_isr
-        if needed is not None and not self._is_strict:
+        if needed is not None and not self._is_min_isr_strict:
             needed = min(needed, len(replicas))
         for stop in {self._stop_of[broker] for broker in replicas if broker in self._stop_of}:
             stopped = stop & replicas
@@ -226,7 +226,7 @@ class StopSurvey:
 
     def _scan_topics(self, topics: list[Topic], settings: TopicSettings) -> None:
         """Evaluate topics that have the same settings. Most are unharmed, which is detected in bulk."""
-        cache_key = (settings.min_isr, settings.is_strict)
+        cache_key = (settings.min_isr, settings.is_min_isr_strict)
         cache = self._caches.get(cache_key)
         if cache is None:
             cache = self._caches[cache_key] = StopEffectsCache(

@@ -28,7 +28,7 @@ class PastEstimate(PastRate):
     __slots__ = ()
 
 
-def of_same_kind(inputs: Sequence[float], result: float) -> float:
+def with_origin_of(inputs: Sequence[float], result: float) -> float:
     """Return `result` as a past rate if it was computed only from past rates, and otherwise as `derived_from` does."""
     kinds = set(map(type, inputs))
     if kinds == {float}:

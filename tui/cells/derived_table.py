@@ -24,7 +24,7 @@ class MainTable:
         return dict(zip(self._columns, row.cells, strict=True))
 
 
-def exported_in_order(keys: str, *columns: ColumnSpec) -> tuple[ColumnSpec, ...]:
+def with_export_order(keys: str, *columns: ColumnSpec) -> tuple[ColumnSpec, ...]:
     """Return the columns. Those with these keys come first in a CSV file, where scripts rely on their positions."""
     first = keys.split()
     positions = {key: index - len(first) for index, key in enumerate(first)}

@@ -18,7 +18,7 @@ HEALTHY_RANK: Final = CLASSES_WORST_FIRST.index(PartitionClass.OK)
 
 
 @lru_cache(maxsize=65536)
-def _severity_rank(leader: int, replicas: int, isr: int, min_isr: int | None, is_strict: bool) -> int:
+def _severity_rank(leader: int, replicas: int, isr: int, min_isr: int | None, is_min_isr_strict: bool) -> int:
     """Return the severity rank for a partition's leader, replica set and ISR set.
 
     The result is cached because a cluster has few distinct arguments. Pass 0 as `leader` for any existing
@@ -26,7 +26,7 @@ def _severity_rank(leader: int, replicas: int, isr: int, min_isr: int | None, is
     """
     if leader == NOT_LOADED:
         return NOT_LOADED_RANK
-    return CLASSES_WORST_FIRST.index(classify_by_numbers(leader, replicas, isr, min_isr, is_strict))
+    return CLASSES_WORST_FIRST.index(classify_by_numbers(leader, replicas, isr, min_isr, is_min_isr_strict))
 
 
 @lru_cache(maxsize=65536)
@@ -45,7 +45,9 @@ def severity_ranks(topic: Topic) -> list[int]:
     leaders = (leader if leader < 0 else 0 for leader in column(table, Column.LEADER))
     sets = column(table, Column.REPLICAS), column(table, Column.ISR)
     settings = topic.settings
-    return list(map(_severity_rank, leaders, *sets, repeat(settings.min_isr), repeat(settings.is_strict)))
+    return list(
+        map(_severity_rank, leaders, *sets, repeat(settings.min_isr), repeat(settings.is_min_isr_strict))
+    )
 
 
 def partitions_in_class(topic: Topic, which: PartitionClass) -> Iterator[int]:

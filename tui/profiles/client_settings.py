@@ -42,7 +42,7 @@ def parse_client_security(
     """
     # Imported lazily, because only a profile with a client table needs the readers of keystores and JAAS.
     from ktui.adapters.authentication.client_properties import security_from_properties
-    from ktui.adapters.authentication.property_uses import account_for
+    from ktui.adapters.authentication.property_uses import classify_properties
 
     entries: dict[str, PropertyEntry] = {}
     as_written: dict[str, PropertyEntry] = {}
@@ -62,7 +62,7 @@ def parse_client_security(
             entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java_name].line)
     merge_sasl_credentials(entries, table.error)
     security = security_from_properties(PropertyValues(entries, table.file))
-    return replace(security, properties=account_for(as_written, supplies_brokers=False))
+    return replace(security, properties=classify_properties(as_written, supplies_brokers=False))
 
 
 def secret_sources(table: ConfigTable) -> set[str]:

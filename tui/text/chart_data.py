@@ -16,7 +16,7 @@ from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound, derived_from
-from ktui.past_rate import of_same_kind
+from ktui.past_rate import with_origin_of
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate
 from ktui.tui.text.past_traffic import backfilled_series, split_at_live
@@ -150,7 +150,7 @@ def chart_data(
     notes = [f"{AVERAGE_WINDOW_S:.0f}s average"] if query.span is SPANS[0] else []
     notes += [ESTIMATE] if is_bytes else []
     notes += [f"the {len(shown)} busiest"] if 0 < len(shown) < len(main_keys) else []
-    notes += [rates.shortened] if rates.shortened else []
+    notes += [rates.history_note] if rates.history_note else []
     notes += [warning] if (warning := history_limit_warning(rates)) else []
     notes += [] if isinstance(query.subject, str) else ["includes internal topics"]
     return ChartData(
@@ -257,7 +257,7 @@ def _build_series(
     live = tuple(point for point in live if point.at > until)
     earlier = list(_staircase(steps, until))
     values = tuple(
-        None if value is None or factor is None else of_same_kind([value], value * factor)
+        None if value is None or factor is None else with_origin_of([value], value * factor)
         for value in (*(point.value for point in earlier), *_moving_average(live))
     )
     joined_s = max_sample_gap_s(rates, span) if span.seconds else inf

@@ -52,8 +52,8 @@ def _current_status_notes(rates: RatesSnapshot) -> Iterator[str]:
     """Yield notes about the current polling interval, history limits and ktui's own traffic."""
     if rates.active_period_s > 1:
         yield f"Because many topics are active, each is polled every {rates.active_period_s:g}s."
-    if rates.shortened:
-        yield safe(rates.shortened)
+    if rates.history_note:
+        yield safe(rates.history_note)
     if warning := history_limit_warning(rates):
         yield f"{warning[0].upper()}{warning[1:]}."
     if rates.own is not None:

@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
-from ktui.past_rate import PastEstimate, PastRate, of_same_kind
+from ktui.past_rate import PastEstimate, PastRate, with_origin_of
 from ktui.widgets.charts.chart_axes import time_ticks, to_datetime, value_axis_labels, value_axis_ticks
 from ktui.widgets.charts.marks import ChartEvent, EventLabels, markers_between, overlay_markers, place_labels
 from ktui.widgets.charts.sparklines import Glyphs
@@ -162,7 +162,7 @@ def _column_means(data: AreaData, start: float, column_s: float, count: int) -> 
             max(0, min(first, count - 1) if data.is_fixed else first), min(count, max(last, first + 1))
         ):
             columns[column].append(value)
-    return [of_same_kind(values, sum(values) / len(values)) if values else None for values in columns]
+    return [with_origin_of(values, sum(values) / len(values)) if values else None for values in columns]
 
 
 def _height_in_dots(value: float | None, top: float, rows: int) -> int:

@@ -12,7 +12,7 @@ from typing import Final
 
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
-from ktui.past_rate import of_same_kind
+from ktui.past_rate import with_origin_of
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit
 
@@ -160,7 +160,7 @@ def _aggregate(samples: Iterable[float | None], fold: Aggregation) -> float | No
     known = [value for value in samples if value is not None and isfinite(value)]
     if not known:
         return None
-    return of_same_kind(known, max(known) if fold is Aggregation.MAX else sum(known) / len(known))
+    return with_origin_of(known, max(known) if fold is Aggregation.MAX else sum(known) / len(known))
 
 
 def _level(value: float, highest: float, steps: int) -> int:

@@ -34,8 +34,8 @@ class Forecast:
 async def read_forecast(context: PlanContext, state: ConfigState) -> Forecast:
     effects = unknown_to_none(await best_effort(read_effects(context, state)))
     of_records, losses = await read_losses(context, state, effects)
-    is_strict = has_strict_min_isr(context.identity.release)
-    of_topics = topic_harms(state, effects or (), is_strict=is_strict)
+    is_min_isr_strict = has_strict_min_isr(context.identity.release)
+    of_topics = topic_harms(state, effects or (), is_min_isr_strict=is_min_isr_strict)
     return Forecast(
         effects, losses, (*of_records, *of_topics, *client_harms(state), *unknown_key_harms(state))
     )

@@ -31,8 +31,10 @@ _CONNECTION_LIMITS: Final = ("max.connections", "max.connections.per.ip", "max.c
 _LISTENER_LISTS: Final = ("listeners", "advertised.listeners")
 
 
-def topic_harms(state: ConfigState, effects: Sequence[TopicEffect], *, is_strict: bool) -> Iterator[Harm]:
-    """Yield the harms to topics. `is_strict` says whether a min ISR above the replica count rejects writes."""
+def topic_harms(
+    state: ConfigState, effects: Sequence[TopicEffect], *, is_min_isr_strict: bool
+) -> Iterator[Harm]:
+    """Yield the harms to topics. `is_min_isr_strict` says whether a min ISR above the replica count rejects writes."""
 
     def harm(kind: HarmKind, key: str, text: str, topics: Sequence[str]) -> Harm:
         inheriting = () if state.topic else tuple(dict.fromkeys(topics))
@@ -40,7 +42,9 @@ def topic_harms(state: ConfigState, effects: Sequence[TopicEffect], *, is_strict
 
     # A topic whose configs cannot be read may override the default.
     effects = [one for one in effects if state.topic or one.configs is not None]
-    if short := _partitions(effects, lambda change, row: _stops_writes(change, row, is_strict=is_strict)):
+    if short := _partitions(
+        effects, lambda change, row: _stops_writes(change, row, is_min_isr_strict=is_min_isr_strict)
+    ):
         text = f"{name_partitions(short)} will reject acks=all writes immediately"
         reason = f"because fewer replicas are in sync than the new {MIN_ISR} requires."
         yield harm(HarmKind.STOP_WRITES, MIN_ISR, f"{text}, {reason}", [name for name, _ in short])
@@ -82,10 +86,10 @@ def _partitions(
     ]
 
 
-def _stops_writes(change: Transition, row: Partition, *, is_strict: bool) -> bool:
+def _stops_writes(change: Transition, row: Partition, *, is_min_isr_strict: bool) -> bool:
     def accepts_writes(text: str | None) -> bool:
         needed = _number(text) or 1
-        return len(row.isr) >= (needed if is_strict else min(needed, len(row.replicas)))
+        return len(row.isr) >= (needed if is_min_isr_strict else min(needed, len(row.replicas)))
 
     if row.leader < 0 or MIN_ISR not in change.changed:
         return False

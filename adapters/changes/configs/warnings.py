@@ -36,16 +36,16 @@ def change_warnings(
     effects: Sequence[TopicEffect] | None,
     risks: Sequence[ConfigWarning],
     *,
-    is_strict: bool | None,
+    is_min_isr_strict: bool | None,
 ) -> Iterator[str]:
     """Yield the warnings about the topics that the change reaches, about its brokers and about its other risks."""
     if effects is None:
         of_topics = ["The topics that inherit this change could not be checked."]
     elif state.topic is None:
-        of_topics = _inheritor_warnings(state, effects, is_strict)
+        of_topics = _inheritor_warnings(state, effects, is_min_isr_strict)
     else:
         of_topics = [
-            *_min_isr_warnings(effects[0], is_strict),
+            *_min_isr_warnings(effects[0], is_min_isr_strict),
             *_named_topic_warnings(state, effects[0], risks),
         ]
     yield from of_topics
@@ -72,10 +72,14 @@ def _unmeasured(risks: Iterable[ConfigWarning]) -> list[ConfigWarning]:
     return [risk for risk in risks if risk.key not in _MEASURED]
 
 
-def _min_isr_warnings(effect: TopicEffect, is_strict: bool | None) -> list[str]:
+def _min_isr_warnings(effect: TopicEffect, is_min_isr_strict: bool | None) -> list[str]:
     factor = min((len(row.replicas) for row in effect.topic.partitions), default=0)
     values = (settings_of(one.changed).min_isr for one in effect.transitions if MIN_ISR in one.changed)
-    texts = (min_isr_warning(factor, value, is_strict=is_strict) for value in values if factor and value)
+    texts = (
+        min_isr_warning(factor, value, is_min_isr_strict=is_min_isr_strict)
+        for value in values
+        if factor and value
+    )
     return list(dict.fromkeys(filter(None, texts)))
 
 
@@ -113,21 +117,23 @@ def _expiry_warning(transition: Transition) -> str | None:
 
 
 def _inheritor_warnings(
-    state: ConfigState, effects: Sequence[TopicEffect], is_strict: bool | None
+    state: ConfigState, effects: Sequence[TopicEffect], is_min_isr_strict: bool | None
 ) -> list[str]:
     """Give a changed broker default the warnings of an override, each with the topics that it applies to."""
     warned: defaultdict[str, list[str]] = defaultdict(list)
     for effect in effects:
-        for text in dict.fromkeys(_inherited_risks(state, effect, is_strict)):
+        for text in dict.fromkeys(_inherited_risks(state, effect, is_min_isr_strict)):
             warned[text].append(effect.topic.name)
     return [f"{name_topics(sorted(names))}: {text}" for text, names in warned.items()]
 
 
-def _inherited_risks(state: ConfigState, effect: TopicEffect, is_strict: bool | None) -> Iterator[str]:
+def _inherited_risks(
+    state: ConfigState, effect: TopicEffect, is_min_isr_strict: bool | None
+) -> Iterator[str]:
     if effect.configs is None:
         yield "Not checked, because the topic's configs could not be read."
         return
-    yield from _min_isr_warnings(effect, is_strict)
+    yield from _min_isr_warnings(effect, is_min_isr_strict)
     replicas = {broker for row in effect.topic.partitions for broker in row.replicas}
     has_down_broker = state.owner.name == ALL_BROKERS and not replicas <= state.brokers.keys()
     shared = {key: one.value for key, one in effect.configs.items() if one.source in _SAME_ON_ALL_BROKERS}

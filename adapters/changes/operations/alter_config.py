@@ -239,7 +239,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     forecast = await read_forecast(context, state)
     unread, no_new_readers = await read_unread(context, state, forecast.losses)
     is_group = owner.kind is ConfigResourceType.GROUP
-    is_strict = min_isr_strictness([context.identity.release])
+    is_min_isr_strict = min_isr_strictness([context.identity.release])
     draft = PlanDraft(
         change,
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
@@ -247,7 +247,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         facts=tuple(_diff_lines(change, known, state.inherited)),
         warnings=(
             *unread,
-            *change_warnings(state, forecast.effects, risks, is_strict=is_strict),
+            *change_warnings(state, forecast.effects, risks, is_min_isr_strict=is_min_isr_strict),
             *(
                 f"{key} has no override to remove, so it will not change."
                 for key in change.deletes

@@ -109,5 +109,5 @@ async def _measure_harms(context: PlanContext, journal: MoveJournal, admin: Admi
     rows = {(name, row.index): row for name, topic in topics.items() for row in topic.partitions}
     moves = {key: move for key, move in own.items() if key in rows}
     return await stopped_write_harms(
-        admin, rows, moves, is_strict=has_strict_min_isr(context.identity.release)
+        admin, rows, moves, is_min_isr_strict=has_strict_min_isr(context.identity.release)
     )

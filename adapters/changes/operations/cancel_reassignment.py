@@ -148,7 +148,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             else ()
         )
         find_harms = partial(
-            stopped_write_harms, moves=moves, is_strict=has_strict_min_isr(context.identity.release)
+            stopped_write_harms, moves=moves, is_min_isr_strict=has_strict_min_isr(context.identity.release)
         )
 
         async def measure(admin: AdminClient) -> tuple[Harm, ...]:

@@ -199,9 +199,14 @@ async def _read_defaults_and_warnings(
     defaults = unknown_to_none(read_defaults) or TopicDefaults()
     if remaining := sufficient(defaults) - needed:
         cordoned |= await read_cordoned(context, remaining)
-    is_strict = min_isr_strictness([context.identity.release])
+    is_min_isr_strict = min_isr_strictness([context.identity.release])
     warnings = create_warnings(
-        change, defaults, context.identity.brokers, is_strict=is_strict, fenced=fenced, cordoned=cordoned
+        change,
+        defaults,
+        context.identity.brokers,
+        is_min_isr_strict=is_min_isr_strict,
+        fenced=fenced,
+        cordoned=cordoned,
     )
     if defaults == TopicDefaults() and effective_new_min_isr(change, defaults) is None:
         warnings += ("The brokers' defaults could not be read, so min.insync.replicas was not checked.",)

@@ -125,7 +125,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
                     topic,
                     context.identity,
                     unknown_to_none(defaults) or TopicDefaults(),
-                    has_overrides=overrides is not None,
+                    were_configs_read=overrides is not None,
                     is_tiered=settings.is_tiered,
                 ),
             ),

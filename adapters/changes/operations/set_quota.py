@@ -73,7 +73,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
             raise ConfigError("Specify at least one quota to set.")
         is_address = ADDRESS in change.entity
         for key in change.limits:
-            if key in BY_KEY and BY_KEY[key].is_of_addresses is not is_address:
+            if key in BY_KEY and BY_KEY[key].is_per_ip is not is_address:
                 entity_kind = "IP addresses" if is_address else "users or clients"
                 raise ConfigError(f"The {quota_display_name(key)} quota does not apply to {entity_kind}.")
 

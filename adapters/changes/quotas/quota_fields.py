@@ -158,7 +158,7 @@ def _quota_field(
         read=_allow_none(read),
         emptied=NONE,
         hint=hint,
-        when=(ADDRESS, frozenset({NAMED, OTHERS} if limit.is_of_addresses else {ANY})),
+        when=(ADDRESS, frozenset({NAMED, OTHERS} if limit.is_per_ip else {ANY})),
     )
 
 

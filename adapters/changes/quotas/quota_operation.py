@@ -174,7 +174,8 @@ def describe_quota_scope(entity: Entity) -> str:
 def per_broker_notes(limits: Limits, brokers: int) -> Iterator[str]:
     """Yield a note that the quota is enforced per broker and not cluster-wide, where that applies."""
     is_per_broker = any(
-        value is not None and (key not in BY_KEY or BY_KEY[key].is_by_broker) for key, value in limits.items()
+        value is not None and (key not in BY_KEY or BY_KEY[key].is_per_broker)
+        for key, value in limits.items()
     )
     if is_per_broker and brokers > 1:
         yield f"Quotas are enforced per broker, so {brokers} brokers allow up to {brokers} times this rate in total."

@@ -31,10 +31,10 @@ async def check_fewer_replicas(
         return (), ()
     min_isrs = await read_min_isrs(context.admin, factors)
     releases = [context.identity.release, *(broker.version for broker in context.snapshot.brokers)]
-    is_strict = min_isr_strictness(releases)
+    is_min_isr_strict = min_isr_strictness(releases)
     topics_by_warning: dict[str, list[str]] = {}
     for topic, factor in factors.items():
-        for warning in _warnings(factor, min_isrs.get(topic), is_strict):
+        for warning in _warnings(factor, min_isrs.get(topic), is_min_isr_strict):
             topics_by_warning.setdefault(warning, []).append(topic)
     warnings = tuple(
         f"{first_few(topics, _MAX_NAMED_TOPICS)}: {warning}" for warning, topics in topics_by_warning.items()
@@ -45,7 +45,7 @@ async def check_fewer_replicas(
         for (topic, index), replicas in after.items()
         if len(replicas) < min_isrs.get(topic, 0) <= len(before[topic, index])
     }
-    if not (is_strict and stopped):
+    if not (is_min_isr_strict and stopped):
         return warnings, ()
     reason = (
         f"Nothing was reassigned: every acks=all write to {first_few(sorted(stopped), _MAX_NAMED_TOPICS)} would fail. "
@@ -54,10 +54,10 @@ async def check_fewer_replicas(
     return warnings, (GuardRefusal(GuardName.MIN_ISR, reason),)
 
 
-def _warnings(factor: int, min_isr: int | None, is_strict: bool | None) -> Iterator[str]:
+def _warnings(factor: int, min_isr: int | None, is_min_isr_strict: bool | None) -> Iterator[str]:
     if min_isr is None:
         yield f"{_MIN_ISR} is unknown, so acks=all writes may fail with a replication factor of {factor}."
-    elif warning := min_isr_warning(factor, min_isr, is_strict=is_strict):
+    elif warning := min_isr_warning(factor, min_isr, is_min_isr_strict=is_min_isr_strict):
         yield warning
     if factor == 1:
         yield "with one replica, a broker restart takes a partition offline, and a disk failure loses its records."

@@ -121,7 +121,7 @@ async def stopped_write_harms(
     partitions: Mapping[TopicPartition, Partition],
     moves: Mapping[TopicPartition, Reassignment],
     *,
-    is_strict: bool,
+    is_min_isr_strict: bool,
 ) -> tuple[Harm, ...]:
     """Return a harm if partitions that accept writes with acks=all would fall under min ISR.
 
@@ -134,8 +134,8 @@ async def stopped_write_harms(
     def stops(key: TopicPartition) -> bool:
         row = partitions[key]
         min_isr = min_isrs[key[0]]
-        needed_now = min_isr if is_strict else min(min_isr, len(row.replicas))
-        needed_after = min_isr if is_strict else min(min_isr, len(originals[key]))
+        needed_now = min_isr if is_min_isr_strict else min(min_isr, len(row.replicas))
+        needed_after = min_isr if is_min_isr_strict else min(min_isr, len(originals[key]))
         return (
             len(row.isr) >= needed_now and 0 < len(set(row.isr).intersection(originals[key])) < needed_after
         )

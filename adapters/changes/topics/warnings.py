@@ -20,13 +20,13 @@ def create_warnings(
     defaults: TopicDefaults,
     live_brokers: Collection[int],
     *,
-    is_strict: bool | None = False,
+    is_min_isr_strict: bool | None = False,
     fenced: Collection[int] | None = (),
     cordoned: Collection[int] = (),
 ) -> tuple[str, ...]:
     """Return the warnings for a topic that is about to be created.
 
-    `live_brokers` are the IDs of the active brokers. `is_strict` is the result of `min_isr_strictness`.
+    `live_brokers` are the IDs of the active brokers. `is_min_isr_strict` is the result of `min_isr_strictness`.
     `fenced` are the inactive brokers that can still get replicas, or None if they are unknown.
     """
     warnings: list[str] = []
@@ -38,7 +38,7 @@ def create_warnings(
         in_sync = _initial_isr_size(spec, factor, live_brokers if spec.assignment else usable)
         min_isr = effective_new_min_isr(spec, defaults)
         warnings += _durability_warnings(
-            factor, min_isr, in_sync if is_placeable else factor, len(live_brokers), is_strict
+            factor, min_isr, in_sync if is_placeable else factor, len(live_brokers), is_min_isr_strict
         )
         if fenced and min_isr and not spec.assignment and factor <= len(usable):
             warnings += _fenced_placement_warnings(factor, min_isr, fenced)
@@ -115,7 +115,7 @@ def _initial_isr_size(spec: CreateTopic, factor: int, usable: Collection[int]) -
 
 
 def _durability_warnings(
-    factor: int, min_isr: int | None, in_sync: int, brokers: int, is_strict: bool | None
+    factor: int, min_isr: int | None, in_sync: int, brokers: int, is_min_isr_strict: bool | None
 ) -> Iterator[str]:
     """Yield warnings about a new topic's replication factor and min ISR. It starts with `in_sync` replicas."""
     if factor == 1:
@@ -127,13 +127,13 @@ def _durability_warnings(
         yield f"Replication factor {factor} is below {_SAFE_REPLICAS}, the usual value for important data."
     if not min_isr:
         return
-    is_curable = min_isr <= factor or is_strict is False
-    if is_curable and 0 < in_sync < min(min_isr, factor):
+    is_satisfiable = min_isr <= factor or is_min_isr_strict is False
+    if is_satisfiable and 0 < in_sync < min(min_isr, factor):
         yield (
             f"min.insync.replicas is {min_isr}, but a partition starts with only {counted(in_sync, 'replica')} in "
             "sync: acks=all writes will fail until enough brokers are back."
         )
-    elif warning := min_isr_warning(factor, min_isr, is_strict=is_strict):
+    elif warning := min_isr_warning(factor, min_isr, is_min_isr_strict=is_min_isr_strict):
         yield warning
 
 
@@ -153,10 +153,13 @@ def _partition_count_warnings(replicas: int, brokers: int) -> Iterator[str]:
         )
 
 
-def min_isr_warning(factor: int, min_isr: int, *, is_strict: bool | None) -> str | None:
-    """Return a warning if the min ISR leaves no replica to spare. `is_strict` comes from `min_isr_strictness`."""
-    if min_isr > factor and is_strict is not False:
-        outcome = "would always fail" if is_strict else "may always fail on this server"
+def min_isr_warning(factor: int, min_isr: int, *, is_min_isr_strict: bool | None) -> str | None:
+    """Return a warning if the min ISR leaves no replica to spare.
+
+    `is_min_isr_strict` comes from `min_isr_strictness`.
+    """
+    if min_isr > factor and is_min_isr_strict is not False:
+        outcome = "would always fail" if is_min_isr_strict else "may always fail on this server"
         return f"min.insync.replicas ({min_isr}) exceeds the replication factor ({factor}): acks=all writes {outcome}."
     if min_isr >= factor > 1:
         return (
@@ -171,20 +174,20 @@ def delete_warnings(
     identity: ClusterInfo,
     defaults: TopicDefaults,
     *,
-    has_overrides: bool,
+    were_configs_read: bool,
     is_tiered: bool = False,
 ) -> tuple[str, ...]:
-    """Return the warnings for a topic that is about to be deleted. `has_overrides` says whether its configs
+    """Return the warnings for a topic that is about to be deleted. `were_configs_read` says whether its configs
     were read.
     """
-    return tuple(_delete_warnings(topic, identity, defaults, has_overrides, is_tiered))
+    return tuple(_delete_warnings(topic, identity, defaults, were_configs_read, is_tiered))
 
 
 def _delete_warnings(
     topic: TopicDescription,
     identity: ClusterInfo,
     defaults: TopicDefaults,
-    has_overrides: bool,
+    were_configs_read: bool,
     is_tiered: bool,
 ) -> Iterator[str]:
     """Yield warnings about anything that could block, delay, undo or widen a topic's deletion."""
@@ -207,7 +210,7 @@ def _delete_warnings(
             "The topic uses tiered storage. Its remote data will also be deleted, and is not included in the "
             "size shown."
         )
-    if not has_overrides:
+    if not were_configs_read:
         yield (
             "The topic's configs could not be read with DescribeConfigs, so only its partitions and replicas "
             "will be saved."

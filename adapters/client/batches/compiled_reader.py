@@ -295,8 +295,8 @@ def _read_varint(content: bytes, at: int) -> tuple[int, int]:
     value = shift = 0
     while (byte := content[at]) & 0x80:
         value |= (byte & 0x7F) << shift
-        at = at + 1
-        shift = shift + 7
+        at += 1
+        shift += 7
     value |= byte << shift
     return value >> 1 ^ -(value & 1), at + 1
 

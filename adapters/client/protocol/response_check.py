@@ -166,7 +166,7 @@ def _array_skipper(item: _Field, *, is_flexible: bool, allows_null: bool) -> Ski
             count -= 1
         else:
             count = _read_signed(data, position, 4)
-            position = position + 4
+            position += 4
         if count > len(data) - position:
             raise ValueError("an array is truncated")
         if count < 0 and not allows_null:

@@ -160,7 +160,7 @@ def _read_single_replicas(wire: WireReader, limit: int, sizes: ReplicaSizes, hel
         sizes.setdefault(data[at + 1 : name_end].decode(), {})[index] = size
         held.append(size)
         at = name_end + _SINGLE_REPLICA.size
-        count = count + 1
+        count += 1
     wire.position = at
     return count
 

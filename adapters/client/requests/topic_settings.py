@@ -220,7 +220,7 @@ class _SettingsDecoder(Generic[S]):
             length -= 1
         else:
             length = int.from_bytes(data[start : start + 2], "big")
-            start = start + 2
+            start += 2
         end = start + length
         for variant, settings in self._variants:
             if data.startswith(variant, end):

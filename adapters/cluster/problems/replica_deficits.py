@@ -106,7 +106,7 @@ def partition_deficits(topic: Topic) -> Iterator[tuple[int, ReplicaDeficit]]:
     """
     if topic.is_deleting:
         return
-    cache = _deficit_cache(topic.settings.min_isr, topic.settings.is_strict)
+    cache = _deficit_cache(topic.settings.min_isr, topic.settings.is_min_isr_strict)
     adding = dict(topic.adding)
     for index, deficit in enumerate(map(cache.__getitem__, _health_keys([table_to_classify(topic)]))):
         if deficit is None:
@@ -142,9 +142,11 @@ def _count_topic_deficits(topics: Iterable[Topic]) -> DeficitCounts:
         if topic.moving:
             counts.update(deficit for _, deficit in partition_deficits(topic))
         else:
-            by_min_isr.setdefault((topic.settings.min_isr, topic.settings.is_strict), []).append(topic.table)
+            by_min_isr.setdefault((topic.settings.min_isr, topic.settings.is_min_isr_strict), []).append(
+                topic.table
+            )
     for min_isr_settings, tables in by_min_isr.items():
-        _, keys = select_partitions_to_classify(tables, is_strict=min_isr_settings[1])
+        _, keys = select_partitions_to_classify(tables, is_min_isr_strict=min_isr_settings[1])
         counts.update(filter(None, map(_deficit_cache(*min_isr_settings).__getitem__, keys)))
     return counts
 
@@ -163,9 +165,9 @@ class _DeficitCache(dict[PartitionHealthKey, ReplicaDeficit | None]):
     An outage affects every partition, so this is a dict that `map` can read without running Python code.
     """
 
-    def __init__(self, min_isr: int | None, is_strict: bool) -> None:
+    def __init__(self, min_isr: int | None, is_min_isr_strict: bool) -> None:
         super().__init__()
-        self._min_isr_settings = min_isr, is_strict
+        self._min_isr_settings = min_isr, is_min_isr_strict
 
     def __missing__(self, key: PartitionHealthKey) -> ReplicaDeficit | None:
         if len(self) >= _MAX_CACHE_ENTRIES:
@@ -178,14 +180,14 @@ _deficit_cache: Callable[[int | None, bool], _DeficitCache] = lru_cache(maxsize=
 
 
 def _compute_deficit(
-    leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
+    leader: int, replica_set_id: int, isr_set_id: int, min_isr: int | None, is_min_isr_strict: bool
 ) -> ReplicaDeficit | None:
     """Return a partition's replica deficit from its raw column values, or None if it is healthy."""
-    partition_class = classify_by_numbers(leader, replicas_number, isr_number, min_isr, is_strict)
+    partition_class = classify_by_numbers(leader, replica_set_id, isr_set_id, min_isr, is_min_isr_strict)
     if partition_class is PartitionClass.OK:
         return None
-    replicas = lookup_replicas(replicas_number)
-    in_sync = lookup_replicas(isr_number)
+    replicas = lookup_replicas(replica_set_id)
+    in_sync = lookup_replicas(isr_set_id)
     if partition_class is PartitionClass.OFFLINE:
         return ReplicaDeficit(partition_class, 0, tuple(sorted(replicas)), tuple(sorted(in_sync)))
     return ReplicaDeficit(partition_class, len(in_sync), tuple(sorted(set(replicas) - set(in_sync))))

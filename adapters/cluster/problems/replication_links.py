@@ -130,11 +130,11 @@ def _count_chunk_links(chunk: TopicChunk) -> _LinkCounts:
     counts = _LinkCounts(Counter(), Counter(), Counter(), Counter())
     tables = [topic.table for topic in chunk.topics if not (topic.moving or topic.is_deleting)]
     rows = Counter(zip(*(joined_columns(tables, which) for which in _COLUMNS), strict=True))
-    for (leader, replicas, isr_number), partitions in rows.items():
+    for (leader, replicas, isr_set_id), partitions in rows.items():
         if leader < 0:
             continue
-        counts.by_isr[leader, isr_number] += partitions
-        isr = lookup_replicas(isr_number)
+        counts.by_isr[leader, isr_set_id] += partitions
+        isr = lookup_replicas(isr_set_id)
         for follower in lookup_replicas(replicas):
             if follower == leader:
                 continue

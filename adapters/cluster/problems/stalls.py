@@ -102,7 +102,7 @@ def count_stalled(snapshot: ClusterSnapshot) -> int:
 
 
 def _min_isr_of(topic: Topic) -> tuple[int | None, bool]:
-    return topic.settings.min_isr, topic.settings.is_strict
+    return topic.settings.min_isr, topic.settings.is_min_isr_strict
 
 
 @lru_cache(maxsize=256)  # The visible rows are drawn again every second.

@@ -57,7 +57,7 @@ class Interruptions:
         """Record a commit that ends an interruption. Partitions that resume together count once."""
         if at - self.resumed_at > MIN_STALL_TIMEOUT_S:
             self.resumed_at = at
-            self.resumptions = self.resumptions + 1
+            self.resumptions += 1
 
     def returns_after(self, at: float) -> int:
         return sum(each > at for each in self.returns) if self.returns else 0

@@ -242,7 +242,7 @@ def _read_zigzag(data: bytes, position: int) -> tuple[int, int]:
             value, position = uvarint(data, position - 1)
         else:
             value = value + (second - 1 << 7)
-            position = position + 1
+            position += 1
     return (value >> 1) ^ -(value & 1), position
 
 

@@ -106,7 +106,7 @@ class PacedBroker:
         """Wait while this process is busy, as at startup. It would read responses late, which wastes the budget."""
         while self._may_be_busy and self._waits_left:
             cpu_s = time.process_time()
-            self._waits_left = self._waits_left - 1
+            self._waits_left -= 1
             await asyncio.sleep(0.1)
             self._may_be_busy = time.process_time() - cpu_s > _CALM_CPU_S
 

@@ -68,7 +68,7 @@ def test_resolved_alert_fires_again_if_the_problem_recurs() -> None:
 
 
 def test_alert_pending_period_does_not_start_while_the_problem_is_a_symptom_of_another_problem() -> None:
-    old = replace(GONE, held_from=BEGIN - 3_600)
+    old = replace(GONE, pending_since=BEGIN - 3_600)
     assert alert_changes((replace(old, is_explained=True), 500), (old, 100)) == [(560, "amber")]
 
 
@@ -77,8 +77,8 @@ def test_alert_does_not_resolve_while_its_problem_is_unknown_or_attributed_to_an
 
 
 def test_pending_period_counts_from_when_a_problem_began_rather_than_when_it_was_detected() -> None:
-    assert alert_changes((replace(GONE, hold_s=300, held_from=BEGIN - 70), 400)) == [(230, "amber")]
-    assert alert_changes((replace(GONE, held_from=BEGIN - 3_600), 2), (EXPLAINED, 100)) == []
+    assert alert_changes((replace(GONE, hold_s=300, pending_since=BEGIN - 70), 400)) == [(230, "amber")]
+    assert alert_changes((replace(GONE, pending_since=BEGIN - 3_600), 2), (EXPLAINED, 100)) == []
 
 
 def test_warning_alert_and_later_critical_alert_resolve_together_when_the_problem_ends() -> None:
@@ -150,7 +150,7 @@ def test_undelivered_alert_resolution_is_discarded_after_a_day() -> None:
     for now in range(BEGIN, BEGIN + 200):
         tracker.update([GONE] if now < BEGIN + 100 else [], lambda *_: True, now)
     (entry,) = tracker.entries
-    entry.knows_end.add("one")
+    entry.resolved_sent_to.add("one")
     tracker.prune_delivered(["one", "other"], BEGIN + 200)
     assert tracker.entries == [entry]
     tracker.prune_delivered(["one", "other"], BEGIN + 200 + MAX_UNDELIVERED_AGE_S)

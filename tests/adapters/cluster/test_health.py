@@ -50,13 +50,13 @@ def test_partition_is_classified_by_its_most_severe_health_problem(
     expected: PartitionClass,
 ) -> None:
     assert (
-        classify_partition(partition(0, leader, replicas=replicas, isr=isr), min_isr, is_strict=False)
+        classify_partition(partition(0, leader, replicas=replicas, isr=isr), min_isr, is_min_isr_strict=False)
         is expected
     )
 
 
 def test_health_check_returns_the_all_healthy_constant_for_a_healthy_topic() -> None:
-    assert compute_health(table(100), 2, is_strict=False) is ALL_HEALTHY
+    assert compute_health(table(100), 2, is_min_isr_strict=False) is ALL_HEALTHY
 
 
 def test_topic_health_counts_and_lists_unhealthy_partitions_by_category() -> None:
@@ -69,7 +69,7 @@ def test_topic_health_counts_and_lists_unhealthy_partitions_by_category() -> Non
         partition(5, isr=(1,)),
     ]
     packed = build_table(rows)
-    assert compute_health(packed, 2, moving=2, is_strict=False) == PartitionHealth(
+    assert compute_health(packed, 2, moving=2, is_min_isr_strict=False) == PartitionHealth(
         offline=1,
         under_min_isr=2,
         at_min_isr=1,
@@ -84,13 +84,13 @@ def test_topic_health_counts_and_lists_unhealthy_partitions_by_category() -> Non
 
 
 def test_partition_with_a_shrunken_isr_is_merely_under_replicated_if_min_isr_is_unknown() -> None:
-    health = compute_health(table(3, isr=(1,)), None, is_strict=False)
+    health = compute_health(table(3, isr=(1,)), None, is_min_isr_strict=False)
     assert (health.under_min_isr, health.at_min_isr, health.under_replicated, health.unjudged) == (0, 0, 3, 3)
     assert health.worst is PartitionClass.UNDER_REPLICATED
 
 
 def test_partitions_not_yet_loaded_are_counted_separately_and_not_as_unhealthy() -> None:
-    health = compute_health(build_table([partition(1)]), 2, is_strict=False)
+    health = compute_health(build_table([partition(1)]), 2, is_min_isr_strict=False)
     assert health.not_loaded == 1
     assert health.worst is PartitionClass.OK
 
@@ -105,22 +105,22 @@ def test_topic_health_counts_match_the_result_of_classifying_each_partition(seed
         isr = replicas if chance.random() < 0.9 else replicas[:1]
         leader = replicas[0] if chance.random() < 0.9 else chance.choice([NO_LEADER, 3])
         rows.append(partition(index, leader, replicas=replicas, isr=isr))
-    health = compute_health(build_table(rows), 2, is_strict=False)
-    found = [classify_partition(row, 2, is_strict=False) for row in rows]
+    health = compute_health(build_table(rows), 2, is_min_isr_strict=False)
+    found = [classify_partition(row, 2, is_min_isr_strict=False) for row in rows]
     assert health.offline == found.count(PartitionClass.OFFLINE)
     assert health.under_min_isr == found.count(PartitionClass.UNDER_MIN_ISR)
     assert health.at_min_isr == found.count(PartitionClass.AT_MIN_ISR)
     assert health.not_preferred_leader == sum(row.leader not in (NO_LEADER, row.replicas[0]) for row in rows)
 
 
-@pytest.mark.parametrize(("is_strict", "under_min_isr"), [(True, 2), (False, 0)])
+@pytest.mark.parametrize(("is_min_isr_strict", "under_min_isr"), [(True, 2), (False, 0)])
 def test_full_isr_is_under_a_min_isr_above_the_replica_count_only_before_kafka_3_7(
-    is_strict: bool, under_min_isr: int
+    is_min_isr_strict: bool, under_min_isr: int
 ) -> None:
-    assert compute_health(table(2), 4, is_strict=is_strict).under_min_isr == under_min_isr
+    assert compute_health(table(2), 4, is_min_isr_strict=is_min_isr_strict).under_min_isr == under_min_isr
 
 
-def expected_health(rows, min_isr, is_strict=False) -> PartitionHealth:
+def expected_health(rows, min_isr, is_min_isr_strict=False) -> PartitionHealth:
     """Count by the definitions in ARCHITECTURE.md."""
     counts = Counter()
     for row in rows:
@@ -130,7 +130,7 @@ def expected_health(rows, min_isr, is_strict=False) -> PartitionHealth:
         is_led = row.leader >= 0
         in_sync = len(row.isr)
         replicas = len(row.replicas)
-        needed = -1 if min_isr is None else min_isr if is_strict else min(min_isr, replicas)
+        needed = -1 if min_isr is None else min_isr if is_min_isr_strict else min(min_isr, replicas)
         counts.update(
             offline=not is_led,
             under_min_isr=is_led and in_sync < needed,
@@ -157,11 +157,13 @@ def test_every_classifier_follows_the_definitions(settings) -> None:
     for row in (*ROWS, partition(0, 1_001, replicas=(1_001, 1), isr=(1_001,))):
         packed = build_table([row])
         expected = expected_health([row], *settings)
-        assert compute_health(packed, settings[0], is_strict=bool(settings[1:])) == expected, row
+        assert compute_health(packed, settings[0], is_min_isr_strict=bool(settings[1:])) == expected, row
         assert list(unhealthy_partitions(packed, *settings)) == [(0, expected.worst)] * expected.unhealthy
         assert expected.of_class(expected.worst) == expected.unhealthy
         if row.is_loaded:
-            assert classify_partition(row, settings[0], is_strict=bool(settings[1:])) is expected.worst
+            assert (
+                classify_partition(row, settings[0], is_min_isr_strict=bool(settings[1:])) is expected.worst
+            )
 
 
 @EVERY_MIN_ISR
@@ -201,7 +203,7 @@ def test_each_distinct_partition_state_is_classified_once(monkeypatch) -> None:
     monkeypatch.setattr(f"{compute_health.__module__}.lookup_replicas", lookup := Mock(wraps=lookup_replicas))
     for _ in range(2):
         lookup.reset_mock()
-        assert compute_health(packed, 2, is_strict=False).not_preferred_leader == 50
+        assert compute_health(packed, 2, is_min_isr_strict=False).not_preferred_leader == 50
         assert list(unhealthy_partitions(packed, 2)) == []
     assert not lookup.called
 
@@ -212,10 +214,10 @@ def test_totals_of_the_largest_clusters_do_not_overflow() -> None:
 
 def test_healthy_topic_is_recognized_without_classifying_its_partitions(monkeypatch) -> None:
     monkeypatch.delattr(f"{compute_health.__module__}._health_keys")
-    assert compute_health(table(100), 2, is_strict=False) is ALL_HEALTHY
+    assert compute_health(table(100), 2, is_min_isr_strict=False) is ALL_HEALTHY
 
 
 def test_topics_with_the_same_counts_share_one_object() -> None:
-    assert compute_health(table(3, isr=(1,)), 2, is_strict=False) is compute_health(
-        table(3, isr=(1,)), 2, is_strict=False
+    assert compute_health(table(3, isr=(1,)), 2, is_min_isr_strict=False) is compute_health(
+        table(3, isr=(1,)), 2, is_min_isr_strict=False
     )

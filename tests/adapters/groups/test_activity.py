@@ -93,7 +93,7 @@ def test_stall_that_is_found_late_leaves_time_for_a_commit() -> None:
 
     (observation,) = problem_observations(state, lambda problem: {})
 
-    assert observation.held_from == NOW + 90 - observation.hold_s
+    assert observation.pending_since == NOW + 90 - observation.hold_s
 
 
 def test_old_event_times_do_not_override_the_observed_write_time(monkeypatch) -> None:

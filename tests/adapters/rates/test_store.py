@@ -243,10 +243,10 @@ def test_rate_history_is_shortened_with_a_notice_at_the_memory_limit() -> None:
     for n in range(80):
         view = cluster.tick({name: [n * 10] for name in names})
     assert cluster.store.topics.frames.bytes + cluster.store.totals.slots.frames.bytes <= memory_limit
-    assert view.shortened is not None
-    assert "200 active topics" in view.shortened
+    assert view.history_note is not None
+    assert "200 active topics" in view.history_note
     assert view.per_s("t7") == 10
-    assert Cluster(topic()).ticks("t", 0, 1).shortened is None
+    assert Cluster(topic()).ticks("t", 0, 1).history_note is None
 
 
 def test_rate_history_ends_at_the_latest_sample_at_both_fine_and_coarse_resolution() -> None:

@@ -25,7 +25,7 @@ def comparable_rates(view: RatesSnapshot) -> dict[str, Any]:
             view.clock,
             view.own,
             view.active_period_s,
-            view.shortened,
+            view.history_note,
             view.began,
             view.stopped,
         ),

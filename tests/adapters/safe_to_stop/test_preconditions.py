@@ -133,9 +133,11 @@ def test_safe_to_stop_check_assumes_the_worst_case_if_min_isr_is_unknown(
     brokers = tuple(map(broker, range(1, 5)))
     isrs = [isr for size in replicas for isr in combinations(replicas, size)]
     choices = (NO_LIMITS, NO_LIMITS.with_accepted_outages(["orders"]))
-    for isr, min_isr, is_strict, margin, limits in product(isrs, range(1, 6), (False, True), (0, 1), choices):
+    for isr, min_isr, is_min_isr_strict, margin, limits in product(
+        isrs, range(1, 6), (False, True), (0, 1), choices
+    ):
         unread, read = (
-            kraft([orders(replicas, isr, value, strict=is_strict)], brokers=brokers)
+            kraft([orders(replicas, isr, value, strict=is_min_isr_strict)], brokers=brokers)
             for value in (None, min_isr)
         )
         blind, informed = (

@@ -21,7 +21,7 @@ def orders(
     strict: bool = False,
     **fields: object,
 ) -> Topic:
-    settings = TopicSettings(min_isr=minimum, is_strict=strict)
+    settings = TopicSettings(min_isr=minimum, is_min_isr_strict=strict)
     return topic("orders", [partition(0, replicas, isr)], settings=settings, **fields)
 
 

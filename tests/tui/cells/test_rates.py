@@ -112,7 +112,7 @@ def test_header_shows_the_cluster_message_rate_or_a_question_mark_if_unknown() -
 
 
 def test_the_throughput_help_explains_what_is_counted_and_the_polling_cost() -> None:
-    view = busy(own=OwnTraffic(3.2, 12_000.0), shortened="Less than a day is kept.", active_period_s=3.0)
+    view = busy(own=OwnTraffic(3.2, 12_000.0), history_note="Less than a day is kept.", active_period_s=3.0)
     words = " ".join(plain(line).strip() for line in throughput_help_lines(view))
     for part in (
         "Transaction markers",

@@ -24,7 +24,7 @@ def test_screen_option_accepts_every_top_level_screen() -> None:
 def test_screen_name_aliases_resolve_to_the_corresponding_screens() -> None:
     assert ConsoleSettings("test", first_screen="moves").initial_location == Location("reassignments")
     assert ConsoleSettings("test", first_screen="records").initial_location == Location("tail")
-    assert parse_location("/reassignments") == Location("moves")
+    assert parse_location("/reassignments") == Location("reassignments")
 
 
 def test_screen_names_ignore_case() -> None:

@@ -88,7 +88,7 @@ def test_chart_smooths_the_message_rate_with_a_moving_average() -> None:
 def test_chart_of_a_nonexistent_topic_or_broker_shows_a_not_found_message() -> None:
     assert "Topic nope does not exist" in chart_data(ChartQuery("nope"), busy(), small(), NOW).empty_text
     assert "Broker 9 was not found" in chart_data(ChartQuery(9), busy(), small(), NOW).empty_text
-    kept = chart_data(ChartQuery(None), busy(shortened="Only an hour is kept."), small(), NOW)
+    kept = chart_data(ChartQuery(None), busy(history_note="Only an hour is kept."), small(), NOW)
     assert kept.note.startswith("10s average; Only an hour is kept.")
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from ktui.adapters.rates.past.model import PastTraffic
 from ktui.lower_bound import LowerBound
-from ktui.past_rate import PastEstimate, PastRate, of_same_kind
+from ktui.past_rate import PastEstimate, PastRate, with_origin_of
 from ktui.tui.text.formats import age
 from ktui.tui.text.past_traffic import traffic_notes
 from ktui.tui.text.sanitise import safe
@@ -25,7 +25,7 @@ def step_mean(series: ChartSeries, start: float, step_s: float) -> float | None:
     ]
     # Where the live samples begin, they cover only a part of the step.
     values = [value for value in values if isinstance(value, PastRate)] or values
-    return of_same_kind(values, sum(values) / len(values)) if values else None
+    return with_origin_of(values, sum(values) / len(values)) if values else None
 
 
 def cursor_line(data: ChartData, start: int, step_s: int, times: TimeFormatter) -> Line:

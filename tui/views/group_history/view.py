@@ -208,7 +208,7 @@ class GroupHistoryView(PageTabView, TableScreen):
         return super().offered_commands() | {"zoom-in", "zoom-out", "copy", "filter"}
 
     def run_command(self, name: str) -> None:
-        """Handle `shorter` and `longer` by changing the time range and recomputing the history."""
+        """Handle `zoom-in` and `zoom-out` by changing the time range and recomputing the history."""
         super().run_command(name)
         span = min(len(SPANS) - 1, max(0, self._span + _SPAN_STEPS.get(name, 0)))
         if span != self._span:

@@ -19,7 +19,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
-from ktui.tui.cells.derived_table import MainTable, exported_in_order, with_cells, with_value
+from ktui.tui.cells.derived_table import MainTable, with_cells, with_export_order, with_value
 from ktui.tui.cells.names import topic_names
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
 from ktui.tui.cells.rates import RateRenderer
@@ -34,7 +34,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun
 
 _MAIN: Final = MainTable(topic_table.columns(spark_width=0))
-COLUMNS: Final = exported_in_order(
+COLUMNS: Final = with_export_order(
     "topic class partitions isr why rate groups",
     _MAIN.column("name", key="topic", label="topic", width=22, grow=True, max_width=40),
     _MAIN.column("partitions", key="total", label="total partitions", rank=1),

@@ -17,7 +17,7 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.frozen import frozen
-from ktui.tui.cells.derived_table import MainTable, exported_in_order, with_cells
+from ktui.tui.cells.derived_table import MainTable, with_cells, with_export_order
 from ktui.tui.cells.partition_cells import (
     BrokerStates,
     describe_cause,
@@ -33,7 +33,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 _MAIN: Final = MainTable(partition_table.COLUMNS)
-COLUMNS: Final = exported_in_order(
+COLUMNS: Final = with_export_order(
     "class topic partition replicas isr min since why",
     _MAIN.column("topic", width=24, grow=True),
     _MAIN.column("partition", min_width=4),

@@ -318,7 +318,7 @@ class SafeToStopView(DetailedTableView):
         )
 
     def selection_for_command(self, command: str) -> Selection:
-        """Return the broker awaiting election for `elect`, the unreplicated topics for `move`, or the selection."""
+        """Return the broker awaiting election for `elect`, unreplicated topics for `reassign`, or the selection."""
         if command == "elect" and self._broker_awaiting_election is not None:
             return Selection(resource=SelectedBroker(self._broker_awaiting_election))
         return (

@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.groups.snapshot import GroupsSnapshot
-from ktui.tui.cells.derived_table import MainTable, exported_in_order, with_cells, with_value
+from ktui.tui.cells.derived_table import MainTable, with_cells, with_export_order, with_value
 from ktui.tui.cells.group_attention import console_state_cell
 from ktui.tui.cells.group_cells import group_state
 from ktui.tui.cells.lag_cells import READING, catch_up_cell, status_cell
@@ -23,7 +23,7 @@ from ktui.widgets.text.cells import TextRun, Tone
 
 _MAIN: Final = MainTable(group_table.COLUMNS)
 _STATUS: Final = _MAIN.column("state", key="status", title="STATUS", min_width=16)
-COLUMNS: Final = exported_in_order(
+COLUMNS: Final = with_export_order(
     "name state members behind lag trend left status",
     _MAIN.column("name"),
     _STATUS,

@@ -162,7 +162,7 @@ class CreateTopicForm(FormScreen):
             self._build_request(values),
             self._defaults,
             states.up,
-            is_strict=min_isr_strictness(broker.version for broker in snapshot.brokers),
+            is_min_isr_strict=min_isr_strictness(broker.version for broker in snapshot.brokers),
             # In any other mode, it is unknown whether a broker that is down can get replicas.
             fenced=fenced_brokers(snapshot)
             if not down or snapshot.mode in (Mode.KRAFT, Mode.ZOOKEEPER)

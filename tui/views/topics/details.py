@@ -113,7 +113,7 @@ def topic_lines(topic: Topic, around: TopicDetailContext, width: int, height: in
         )
     if around.newest is not None:
         top_lines = (*top_lines, *around.newest(width, 1))
-        remaining = remaining - 1
+        remaining -= 1
     return (
         title,
         *top_lines,

@@ -467,12 +467,12 @@ async def test_protected_topic_refuses_every_kind_of_inherited_harm(cluster, exe
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED] * (name == "payments")
 
 
-@pytest.mark.parametrize("is_strict", [True, False])
+@pytest.mark.parametrize("is_min_isr_strict", [True, False])
 async def test_min_isr_above_the_replica_count_is_a_harm_only_where_kafka_does_not_cap_it(
-    harms, monkeypatch, is_strict
+    harms, monkeypatch, is_min_isr_strict
 ):
-    monkeypatch.setattr(forecast, "has_strict_min_isr", lambda release: is_strict)
-    assert ("orders-0 will reject" in await harms(ORDERS, {MIN_ISR: "4"})) is is_strict
+    monkeypatch.setattr(forecast, "has_strict_min_isr", lambda release: is_min_isr_strict)
+    assert ("orders-0 will reject" in await harms(ORDERS, {MIN_ISR: "4"})) is is_min_isr_strict
 
 
 @pytest.mark.parametrize("key", ["plugin.rate", "plugin.password"])

@@ -8,22 +8,22 @@ from ktui.adapters.changes.topics.config_risks import config_warnings
 from ktui.adapters.changes.topics.warnings import create_warnings
 
 
-def min_isr_warnings(factor: int, min_isr: int, *, is_strict: bool) -> list[str]:
+def min_isr_warnings(factor: int, min_isr: int, *, is_min_isr_strict: bool) -> list[str]:
     spec = CreateTopic("a", 1, factor, {"min.insync.replicas": str(min_isr)})
-    warnings = create_warnings(spec, TopicDefaults(), (1, 2, 3), is_strict=is_strict)
+    warnings = create_warnings(spec, TopicDefaults(), (1, 2, 3), is_min_isr_strict=is_min_isr_strict)
     return [message for message in warnings if message.startswith("min.insync.replicas")]
 
 
 def test_single_replica_topic_with_min_isr_2_gets_a_warning_only_before_kafka_3_7() -> None:
-    assert min_isr_warnings(1, 2, is_strict=True) == [
+    assert min_isr_warnings(1, 2, is_min_isr_strict=True) == [
         "min.insync.replicas (2) exceeds the replication factor (1): acks=all writes would always fail."
     ]
-    assert min_isr_warnings(1, 2, is_strict=False) == []
+    assert min_isr_warnings(1, 2, is_min_isr_strict=False) == []
 
 
 @pytest.mark.parametrize(("min_isr", "word"), [(2, "equals"), (3, "exceeds")])
 def test_min_isr_that_requires_all_replicas_gets_a_warning(min_isr: int, word: str) -> None:
-    assert min_isr_warnings(2, min_isr, is_strict=False) == [
+    assert min_isr_warnings(2, min_isr, is_min_isr_strict=False) == [
         f"min.insync.replicas {word} the replication factor (2): acks=all writes will fail if one broker goes "
         "down."
     ]
