@@ -1,4 +1,4 @@
-"""Backs up topics through an `AdminClient`. A deletion proceeds only if its backups are proven complete."""
+"""Backs up topics through an `BrokerAdmin`. A deletion proceeds only if its backups are proven complete."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from ktui.adapters.backups.backup import (
 from ktui.adapters.backups.final_offsets import save_final_offsets
 from ktui.adapters.backups.group_offsets import read_topic_groups
 from ktui.adapters.backups.verification import Progress, verify_backup
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.disputes import describe_on_all_brokers
 from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
@@ -51,7 +51,7 @@ _OVERRIDE: Final = "To accept the risk of losing records, delete the topic witho
 
 
 async def back_up_by_name(
-    admin: AdminClient, name: str, options: BackupOptions, progress: Progress, topic_id: bytes | None = None
+    admin: BrokerAdmin, name: str, options: BackupOptions, progress: Progress, topic_id: bytes | None = None
 ) -> BackupResult:
     """Look up a topic and its size, and back it up. Raises AdapterError."""
     try:  # This lookup trusts the brokers that respond first, and they can be stale together.
@@ -71,7 +71,7 @@ async def back_up_by_name(
 
 
 async def _back_up(
-    admin: AdminClient, topic: TopicDescription, options: BackupOptions, progress: Progress
+    admin: BrokerAdmin, topic: TopicDescription, options: BackupOptions, progress: Progress
 ) -> BackupResult:
     size = unknown_to_none(await best_effort(admin.bytes_on_disk(topic)))
     return await back_up_topic(admin.client, topic, options, topic_bytes=size, progress=progress)
@@ -153,7 +153,7 @@ async def _take_backup(
         return result
 
 
-async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDescription:
+async def _confirmed_topic(admin: BrokerAdmin, change: DeleteTopic) -> TopicDescription:
     """Describe the topic on all brokers. Raises AdapterError unless its live replicas and a second broker agree."""
     topic = await describe_on_all_brokers(admin, change.name)
     if topic.doubt is not None:
@@ -166,7 +166,7 @@ async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDesc
     return topic
 
 
-async def _check_addresses(admin: AdminClient, topic: TopicDescription, checked: set[int]) -> None:
+async def _check_addresses(admin: BrokerAdmin, topic: TopicDescription, checked: set[int]) -> None:
     """Raise AdapterError if a replica's address leads to another broker, which would confirm its own metadata.
 
     Brokers in `checked` are skipped, and the others are added to it.
@@ -214,7 +214,7 @@ async def _check_unchanged(context: ApplyContext, change: DeleteTopic, backup: B
         await gather_all(_check_replicated(context.admin, topic, leader, ends) for leader in leaders)
 
 
-async def _check_not_rewritten(admin: AdminClient, topic: TopicDescription, backup: BackupResult) -> None:
+async def _check_not_rewritten(admin: BrokerAdmin, topic: TopicDescription, backup: BackupResult) -> None:
     """Raise AdapterError if a later leader wrote a partition's last batch.
 
     After an unclean election, a log can be truncated and grow back to the same end offset.
@@ -233,7 +233,7 @@ async def _check_not_rewritten(admin: AdminClient, topic: TopicDescription, back
 
 
 async def _check_replicated(
-    admin: AdminClient, topic: TopicDescription, leader: int, ends: Mapping[tuple[str, int], int]
+    admin: BrokerAdmin, topic: TopicDescription, leader: int, ends: Mapping[tuple[str, int], int]
 ) -> None:
     """Raise AdapterError if a leader has records above the high watermark, as `acks=1` allows.
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.evidence import with_message
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.preconditions import Precondition
 from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -20,7 +20,7 @@ from ktui.adapters.common.suggestions import suggest
 IGNORE_DISPUTE: Final = "--ignore-disputed-metadata"
 
 
-async def describe_on_all_brokers(admin: AdminClient, name: str) -> TopicDescription:
+async def describe_on_all_brokers(admin: BrokerAdmin, name: str) -> TopicDescription:
     """Describe a topic, waiting for each live replica until its request times out. Raises AdapterError."""
     topic = await admin.client.describe_on_all_brokers(name)
     if isinstance(topic, AdapterError):
@@ -28,7 +28,7 @@ async def describe_on_all_brokers(admin: AdminClient, name: str) -> TopicDescrip
     return topic
 
 
-async def topic_to_delete(admin: AdminClient, change: DeleteTopic, *, is_thorough: bool) -> TopicDescription:
+async def topic_to_delete(admin: BrokerAdmin, change: DeleteTopic, *, is_thorough: bool) -> TopicDescription:
     """Describe the topic. Raises RequestError if it is gone, or disputed without the override."""
     topic = await require_topic(admin, change.name, change.topic_id, allows_dispute=True)
     if is_thorough and not (topic.doubt and topic.doubt.is_dispute):

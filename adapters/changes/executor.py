@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.changes.admin import AdminClient, ClusterInfo
+from ktui.adapters.changes.admin import ClusterInfo
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import evaluate_evidence, with_message
@@ -135,7 +135,7 @@ class ChangeExecutor:
 
     def __init__(
         self,
-        admin: AdminClient,
+        admin: BrokerAdmin,
         target: ConnectionConfig,
         *,
         principal: str | None = None,
@@ -299,8 +299,8 @@ class ChangeExecutor:
 
     async def _current_identity(self, operation: Operation[Any], change: Change) -> ClusterInfo:
         """Read the identity and look for stale brokers, so that the change is not planned or sent through one."""
-        if isinstance(self.admin, BrokerAdmin) and operation.plans_from_brokers:
-            return await self.admin.client.avoiding_stale_brokers(self.admin.identity)
+        if operation.plans_from_brokers:
+            return await self.admin.confirmed_identity()
         return await self.admin.identity()
 
     def _complete_plan(

@@ -12,8 +12,8 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, ConfirmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.frozen import frozen
 
 HARM_CONFIRM_OPTION: Final = (
@@ -81,7 +81,7 @@ class HarmCheck:
     """
 
     found: tuple[Harm, ...]
-    measure: Callable[[AdminClient], Awaitable[Iterable[Harm]]] = field(compare=False, repr=False)
+    measure: Callable[[BrokerAdmin], Awaitable[Iterable[Harm]]] = field(compare=False, repr=False)
     topic: str | None = None
     """In a change that sends its topics in several requests, the topic that the check is about."""
 
@@ -89,7 +89,7 @@ class HarmCheck:
     def settled(found: tuple[Harm, ...]) -> HarmCheck:
         """Create a check for harms that cannot grow before the change is sent."""
 
-        async def measure(admin: AdminClient) -> Iterable[Harm]:
+        async def measure(admin: BrokerAdmin) -> Iterable[Harm]:
             return found
 
         return HarmCheck(found, measure)

@@ -1,4 +1,4 @@
-"""The `AdminClient` implementation for a real cluster, built on the broker connection pool."""
+"""`BrokerAdmin`, through which operations read and change a cluster."""
 
 from __future__ import annotations
 
@@ -6,22 +6,20 @@ import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from itertools import count
-from typing import Final, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
-from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults, TopicWriter
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.groups.coordinators import listed_group
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.known_groups import known_group
+from ktui.adapters.changes.leader_sizes import fetch_leader_sizes
+from ktui.adapters.changes.optional_reads import best_effort, optional_timeout_s, unknown_to_none
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui.adapters.changes.topics.offset_ranges import fetch_leader_sizes
 from ktui.adapters.changes.validate_only import EarlyKRaftError, require_validation
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
@@ -34,7 +32,6 @@ from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.client.requests.produce import may_write_to
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import topic_name_error
@@ -44,14 +41,25 @@ from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NoResponseError,
+    NotSupportedError,
     RequestError,
+    WrongClusterError,
 )
 from ktui.adapters.common.steps import run_steps
-from ktui.adapters.groups.requests.describe_groups import group_operations
 from ktui.adapters.polling.releases import infer_release
+
+if TYPE_CHECKING:
+    from ktui.adapters.groups.directory import GroupDirectory
+    from ktui.adapters.groups.listed_groups import ListedGroups
+    from ktui.adapters.groups.model import GroupListing
+    from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
 T = TypeVar("T")
 
+SERVER_TIMEOUT_FRACTION: Final = 0.6
+"""The fraction of a request's timeout that the server may use, so that its response arrives before the client
+gives up.
+"""
 _MAX_BROKERS_CHECKED: Final = 8
 """The maximum number of brokers queried for whether a change has reached them. Brokers learn of it at different
 times.
@@ -74,7 +82,10 @@ _DEFAULT_KEYS: Final = (
 
 
 class BrokerAdmin:
-    """An `AdminClient` that sends requests to real brokers and caches no cluster state."""
+    """The reads and changes that several operations share. It caches no cluster state.
+
+    Operations send their own requests through `client`. Every method may raise AdapterError.
+    """
 
     def __init__(
         self,
@@ -115,6 +126,10 @@ class BrokerAdmin:
             _describe_receiver(mode, header, addresses),
             infer_release(versions.ranges),
         )
+
+    async def confirmed_identity(self) -> ClusterInfo:
+        """Fetch the identity while other brokers confirm the list of brokers, and avoid those that are stale."""
+        return await self.client.avoiding_stale_brokers(self.identity)
 
     async def topic(self, name: str) -> TopicDescription | None:
         """Describe a topic, or return None if it does not exist."""
@@ -225,7 +240,10 @@ class BrokerAdmin:
         timeout_s: float,
         before_retry: Callable[[], Awaitable[None]] | None = None,
     ) -> ChangeResult:
-        """Send DeleteTopics to the controller and return the topic's result."""
+        """Delete a topic by ID if the spec has one, and otherwise by name.
+
+        Waiting for a new controller can take seconds, so `before_retry` can raise AdapterError to keep the topic.
+        """
         attempts = count()
 
         async def send(link: Link) -> ChangeResult:
@@ -238,9 +256,10 @@ class BrokerAdmin:
 
         return await self.client.on_controller(send, timeout_s)
 
-    async def writer(self, topic: TopicDescription, segment_bytes: int | None) -> TopicWriter:
+    async def writer(self, topic: TopicDescription, segment_bytes: int | None) -> BufferedWriter:
         """Create a buffered writer for the topic that respects its `max.message.bytes`, if that can be read."""
         # Imported lazily: most changes write no records.
+        from ktui.adapters.client.producer import Producer
         from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
         largest = topic.max_message_bytes
@@ -289,6 +308,8 @@ class BrokerAdmin:
         if kind is SubjectKind.GROUP:
             return await self._group_operations(name)
         if kind is SubjectKind.TRANSACTIONAL_ID:
+            from ktui.adapters.client.requests.produce import may_write_to  # It loads the batch builder.
+
             probe = partial(may_write_to, transactional_id=name)
             may_write = await self.client.on_any_broker(ApiKey.END_TXN, probe)
             return frozenset({AclOperation.WRITE} if may_write else ())
@@ -300,10 +321,29 @@ class BrokerAdmin:
         response = await run_steps(MetadataDecoder().decode_named(raw))
         return response.operations.get(name) if response.topic_errors.get(name, 0) == 0 else None
 
+    async def listed_group(self, name: str) -> GroupListing | None:
+        """Return the group's listing, which names its coordinator. None does not prove that the group is absent."""
+        if (known := known_group(name)) is not None:
+            return known
+        return _unless_refused(await (await self._group_directory()).list_unverified()).groups.get(name)
+
+    async def find_groups(self, names: Collection[str]) -> ListedGroups:
+        """List the groups, and confirm the absence of the named ones that are not listed."""
+        return _unless_refused(await (await self._group_directory()).find(names))
+
+    async def _group_directory(self) -> GroupDirectory:
+        # Imported lazily: the help of every change command loads this module.
+        from ktui.adapters.groups.directory import GroupDirectory
+
+        identity = await self.confirmed_identity()
+        return GroupDirectory(self.client, identity.brokers, broker_timeout_s=optional_timeout_s())
+
     async def _group_operations(self, name: str) -> frozenset[AclOperation] | None:
         """Return the principal's authorized operations on a group, or None if they are unknown."""
+        from ktui.adapters.groups.requests.describe_groups import group_operations
+
         # Overlooking a group only leaves its permissions unknown, which is not worth a wait.
-        listed = await listed_group(self, name)
+        listed = await self.listed_group(name)
         if listed is None or (kind := listed.type) is None:
             return None
         return await self.client.on_coordinator(
@@ -312,6 +352,14 @@ class BrokerAdmin:
             lambda link: group_operations(link, kind, name),
             coordinator=listed.coordinator,
         )
+
+
+def _unless_refused(listed: ListedGroups) -> ListedGroups:
+    """Raise a broker's refusal to list groups at all, which "there is no such group" would hide."""
+    for error in listed.errors.values():
+        if isinstance(error, WrongClusterError | NotSupportedError):
+            raise error
+    return listed
 
 
 def _describe_receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) -> str:

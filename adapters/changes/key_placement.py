@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import field
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.concurrent_reads import best_effort_each
 from ktui.adapters.changes.harms import Harm, HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import OffsetRange, TopicDescription
@@ -126,7 +126,7 @@ class KeyPlacement:
 
 
 async def sample_key_placement(
-    admin: AdminClient, topic: TopicDescription, *, is_compacted: bool | None, within_s: float
+    admin: BrokerAdmin, topic: TopicDescription, *, is_compacted: bool | None, within_s: float
 ) -> KeyPlacement:
     """Read the offsets and then the newest records of a few partitions, allowing `within_s` for each step."""
     # Imported lazily: the readers are slow to load, and most input needs no sample.
@@ -189,7 +189,7 @@ def _by_leader(topic: str, partitions: Iterable[int], leaders: LeaderMap) -> Ite
 
 
 async def _read_spans(
-    admin: AdminClient, topic: TopicDescription, leaders: LeaderMap, within_s: float
+    admin: BrokerAdmin, topic: TopicDescription, leaders: LeaderMap, within_s: float
 ) -> dict[int, range]:
     """Return the committed offsets of the partitions whose leaders respond."""
     online = sorted({*range(len(topic.partitions))} - {*topic.leaderless})

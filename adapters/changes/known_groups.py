@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
+from typing import TYPE_CHECKING
 
-from ktui.adapters.groups.model import GroupListing
+if TYPE_CHECKING:
+    from ktui.adapters.groups.model import GroupListing
 
 _KNOWN: ContextVar[dict[str, GroupListing]] = ContextVar("_KNOWN")
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.client import before_change
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -23,7 +23,7 @@ INHERIT: Final = "INHERIT"
 """The pseudo-level that removes a logger's own level."""
 
 
-async def locate_broker(admin: AdminClient, broker: int) -> int | Address:
+async def locate_broker(admin: BrokerAdmin, broker: int) -> int | Address:
     """Return the node to send a request to. Raises RequestError if the cluster does not list the broker.
 
     A fenced broker may still be running. Metadata leaves it out, but from Kafka 4.0 DescribeCluster has its address.
@@ -38,7 +38,7 @@ async def locate_broker(admin: AdminClient, broker: int) -> int | Address:
     raise kafka_error(ErrorCode.BROKER_NOT_AVAILABLE, text)
 
 
-async def read_loggers(admin: AdminClient, broker: int) -> dict[str, str]:
+async def read_loggers(admin: BrokerAdmin, broker: int) -> dict[str, str]:
     """Return the effective level of each logger of a broker, with the root logger first and the others by name.
 
     Raises RequestError if the broker is not up, and NotSupportedError if it reports no loggers.

@@ -7,9 +7,9 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import field, replace
 from pathlib import Path
-from typing import Any, ClassVar, Final, Generic, Protocol, TypeVar, cast
+from typing import Any, ClassVar, Generic, Protocol, TypeVar, cast
 
-from ktui.adapters.changes.admin import AdminClient, ClusterInfo
+from ktui.adapters.changes.admin import ClusterInfo
 from ktui.adapters.changes.audit import AuditLog
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
@@ -21,6 +21,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.late_harms import LateHarms
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, PlanDraft
@@ -47,10 +48,6 @@ from ktui.adapters.parsing.fields import AnyField, Field, Values
 from ktui.adapters.polling.scope import CHANGE, LIVE, Scope
 from ktui.frozen import frozen
 
-SERVER_TIMEOUT_FRACTION: Final = 0.6
-"""The fraction of a request's timeout that the server may use, so that its response arrives before the client
-gives up.
-"""
 C = TypeVar("C", bound=Change)
 T = TypeVar("T")
 ReportProgress = Callable[[ChangeProgress], None]
@@ -60,7 +57,7 @@ ReportProgress = Callable[[ChangeProgress], None]
 class PlanContext:
     """The inputs that an operation uses to plan a change. Planning only reads from the cluster."""
 
-    admin: AdminClient
+    admin: BrokerAdmin
     target: ConnectionConfig
     identity: ClusterInfo
     snapshot: ClusterSnapshot
@@ -77,7 +74,7 @@ class PlanContext:
 class ApplyContext:
     """The client, timeouts and progress callback that an operation uses to apply a plan."""
 
-    admin: AdminClient
+    admin: BrokerAdmin
     patience: WaitPolicy
     timeout_s: float
     """The timeout for the change request itself."""
@@ -322,7 +319,7 @@ class Operation(ABC, Generic[C]):
     def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
         """Return the parameters to write to the audit log. They must never include a secret."""
 
-    async def resolve_scope(self, admin: AdminClient, change: C) -> C:
+    async def resolve_scope(self, admin: BrokerAdmin, change: C) -> C:
         """Return the change with all affected resources filled in, for checking guards before a plan can be made."""
         return change
 
@@ -354,15 +351,15 @@ class Operation(ABC, Generic[C]):
         """Return the clause that says why the change has no effect."""
         return f"the requested values are already in effect for {self.subject(change).text}"
 
-    async def refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+    async def refreshed(self, admin: BrokerAdmin, plan: ChangePlan) -> ChangePlan:
         """Update the details of a reviewed plan that may change without affecting the user's decision."""
         return plan
 
-    async def recheck(self, admin: AdminClient, change: C) -> None:
+    async def recheck(self, admin: BrokerAdmin, change: C) -> None:
         """Verify the preconditions just before sending. Raises AdapterError if the change is no longer possible."""
         await verify_all(admin, self.preconditions(change))
 
-    async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
+    async def validate(self, admin: BrokerAdmin, change: C, timeout_s: float) -> ChangeResult:
         """Ask the controller to validate the change without applying it. Raises `NotSupportedError` by default."""
         raise NotSupportedError(f"{self.name} does not support validation without applying the change.")
 

@@ -6,10 +6,10 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import PermissionRequirement, ResourcePermission, SubjectKind
 from ktui.adapters.changes.concurrent_reads import best_effort_each
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.client.connections.codec import ApiKey
@@ -29,7 +29,7 @@ _Granted = dict[_Resource, frozenset[AclOperation] | None]
 
 
 async def missing_permissions(
-    admin: AdminClient, needs: Sequence[PermissionRequirement], not_done_text: str
+    admin: BrokerAdmin, needs: Sequence[PermissionRequirement], not_done_text: str
 ) -> tuple[GuardRefusal, ...]:
     """Return a refusal for each requirement that the principal is known not to meet.
 
@@ -49,7 +49,7 @@ async def missing_permissions(
     )
 
 
-async def _fetch_authorized_operations(admin: AdminClient, resources: Collection[_Resource]) -> _Granted:
+async def _fetch_authorized_operations(admin: BrokerAdmin, resources: Collection[_Resource]) -> _Granted:
     """Return the principal's authorized operations for each resource, with None where they are unknown."""
     topics = [name for kind, name in resources if kind is SubjectKind.TOPIC]
     granted: _Granted = {}
@@ -62,7 +62,7 @@ async def _fetch_authorized_operations(admin: AdminClient, resources: Collection
 
 
 async def _fetch_topic_operations(
-    admin: AdminClient, names: Sequence[str]
+    admin: BrokerAdmin, names: Sequence[str]
 ) -> Mapping[str, frozenset[AclOperation] | None]:
     """Return the authorized operations of many topics from one request, omitting the topics that have an error."""
     raw = await admin.client.on_any_broker(

@@ -10,8 +10,8 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from typing import Any, Generic, TypeVar
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, WrongClusterError
@@ -19,7 +19,7 @@ from ktui.adapters.common.request_errors import PreconditionError
 from ktui.frozen import frozen
 
 T = TypeVar("T")
-Read = Callable[[AdminClient], Awaitable[T]]
+Read = Callable[[BrokerAdmin], Awaitable[T]]
 Findings = tuple[tuple[str, ...], tuple[GuardRefusal, ...]]
 """Warnings and refusals. Unlike an exception, they let the user see the rest of the plan."""
 
@@ -42,11 +42,11 @@ class Precondition(Generic[T]):
     topic: str | None = None
     """In a change that sends its topics in several requests, the topic that the fact is about."""
 
-    async def observed(self, admin: AdminClient) -> Precondition[T]:
+    async def observed(self, admin: BrokerAdmin) -> Precondition[T]:
         """Return the precondition with its value, reading it only if the plan has not."""
         return replace(self, seen=await self.read(admin)) if self.seen is UNKNOWN else self
 
-    async def verify(self, admin: AdminClient) -> None:
+    async def verify(self, admin: BrokerAdmin) -> None:
         """Read the fact again. Raises AdapterError if it now forbids the change."""
         is_optional = self.is_advisory and not self.guards_records
         try:
@@ -84,7 +84,7 @@ def unchanged(name: str, seen: T, read: Read[T], not_done: str) -> Precondition[
     return Precondition(name, seen, read, check)
 
 
-async def verify_all(admin: AdminClient, preconditions: Preconditions) -> None:
+async def verify_all(admin: BrokerAdmin, preconditions: Preconditions) -> None:
     """Raise the first refusal. Preconditions are verified in order, and those that share a name concurrently."""
     pending = list(preconditions)
     for name in dict.fromkeys(each.name for each in pending):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.preconditions import Precondition
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.confirmation.topics import undisputed
@@ -37,7 +37,7 @@ def require_valid_name(name: str) -> None:
 
 
 async def require_topic(
-    admin: AdminClient, name: str, topic_id: bytes | None = None, *, allows_dispute: bool = False
+    admin: BrokerAdmin, name: str, topic_id: bytes | None = None, *, allows_dispute: bool = False
 ) -> TopicDescription:
     """Describe a topic that must exist and, if `topic_id` is given, must have that ID.
 
@@ -54,7 +54,7 @@ async def require_topic(
 
 
 async def check_topic_unchanged(
-    admin: AdminClient, name: str, topic_id: bytes | None, patience: WaitPolicy = _PROPAGATION_WAIT
+    admin: BrokerAdmin, name: str, topic_id: bytes | None, patience: WaitPolicy = _PROPAGATION_WAIT
 ) -> None:
     """Check that the name still refers to the planned topic, before a change that Kafka accepts only by name.
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.topic_checks import TopicMissingError
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
@@ -12,7 +12,7 @@ from ktui.adapters.common.name_selection import select_names, unmatched_message
 
 
 async def matching_topics(
-    admin: AdminClient, patterns: Sequence[str], *, allows_unmatched: bool = False
+    admin: BrokerAdmin, patterns: Sequence[str], *, allows_unmatched: bool = False
 ) -> list[str]:
     """Return the sorted names that match in the same case, without Kafka's own topics.
 

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Final, NamedTuple
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -68,7 +68,7 @@ def shared_user_sources(context: PlanContext, scope: Scope) -> Iterator[None]:
         _PLANNING.reset(token)
 
 
-def user_sources(admin: AdminClient, target: ConnectionConfig | None = None) -> UserSources:
+def user_sources(admin: BrokerAdmin, target: ConnectionConfig | None = None) -> UserSources:
     """Return the sources of the plan that is being made, or new ones outside of a plan."""
     if (planning := _PLANNING.get(None)) is None:
         return UserSources(admin.client, target or ConnectionConfig())

@@ -9,8 +9,8 @@ from collections.abc import Awaitable, Callable, Collection
 from functools import partial
 from typing import Final, TypeVar
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.topics.warnings import brokers_with_verb, missing_brokers
 from ktui.adapters.changes.validate_only import might_apply_validation
 from ktui.adapters.client.connections.codec import ApiKey
@@ -104,7 +104,7 @@ class DeletionStatus:
 
 
 async def wait_for_creation(
-    admin: AdminClient, name: str, topic_id: bytes | None, partitions: int | None, patience: WaitPolicy
+    admin: BrokerAdmin, name: str, topic_id: bytes | None, partitions: int | None, patience: WaitPolicy
 ) -> CreationStatus:
     """Poll until all partitions of a topic exist and have a leader, or the wait times out."""
     check = partial(_check_creation, admin, name, topic_id, partitions)
@@ -112,7 +112,7 @@ async def wait_for_creation(
 
 
 async def _check_creation(
-    admin: AdminClient, name: str, topic_id: bytes | None, partitions: int | None
+    admin: BrokerAdmin, name: str, topic_id: bytes | None, partitions: int | None
 ) -> CreationStatus:
     """Check once whether the brokers report all partitions of a new topic with a leader."""
     try:
@@ -154,7 +154,7 @@ def _leaderless_reason(topic: TopicDescription, live: Collection[int]) -> str:
 
 
 async def wait_for_deletion(
-    admin: AdminClient, name: str, topic_id: bytes | None, holders: Collection[int], patience: WaitPolicy
+    admin: BrokerAdmin, name: str, topic_id: bytes | None, holders: Collection[int], patience: WaitPolicy
 ) -> DeletionStatus:
     """Poll until the topic is gone or the wait times out. `holders` are the brokers that hold its replicas."""
     check = partial(_check_deletion, admin, name, topic_id, holders)
@@ -162,7 +162,7 @@ async def wait_for_deletion(
 
 
 async def _check_deletion(
-    admin: AdminClient, name: str, topic_id: bytes | None, holders: Collection[int]
+    admin: BrokerAdmin, name: str, topic_id: bytes | None, holders: Collection[int]
 ) -> DeletionStatus:
     """Check once whether a topic is gone from the brokers' metadata and, in ZooKeeper mode, fully deleted."""
     try:

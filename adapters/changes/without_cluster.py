@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any, cast
 
-from ktui.adapters.changes.admin import AdminClient, ClusterInfo
+from ktui.adapters.changes.admin import ClusterInfo
 from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConfigError
@@ -28,7 +29,7 @@ def create_clusterless_executor(
     target: ConnectionConfig, cluster_id: ClusterIdFetcher = _unknown_cluster_id
 ) -> ChangeExecutor:
     """Create an executor that has no Kafka connection, for Schema Registry and Kafka Connect changes."""
-    return ChangeExecutor(cast(AdminClient, _ClusterlessAdmin(cluster_id)), target)
+    return ChangeExecutor(cast(BrokerAdmin, _ClusterlessAdmin(cluster_id)), target)
 
 
 class _ClusterlessAdmin:
@@ -40,6 +41,8 @@ class _ClusterlessAdmin:
     async def identity(self) -> ClusterInfo:
         """Return an identity that has the fetched cluster ID and no brokers."""
         return ClusterInfo(await self._cluster_id(), Mode.UNKNOWN, {}, "nobody")
+
+    confirmed_identity = identity
 
     def __getattr__(self, name: str) -> Any:
         raise ConfigError("no cluster specified: use -b HOST:PORT for brokers or -z HOST:PORT for ZooKeeper")

@@ -9,7 +9,7 @@ Below them, `requests/` encodes and decodes single requests, `batches/` handles 
 the pool, and `protocol/` has the wire types and error codes. This module imports nothing, to keep start-up fast.
 
 `KafkaClient` is a stateless view of the connection pool, so create one where you need it. Operations get theirs from
-`AdminClient.client`. The client routes and retries. A request function only encodes, sends over a `Link`, and
+`BrokerAdmin.client`. The client routes and retries. A request function only encodes, sends over a `Link`, and
 decodes. Choose the call by what you need to do:
 
 - Describe topics or their configs: `describe_topics`, `describe_topic`, `configs_of_topics`, `topic_configs`.

@@ -10,9 +10,9 @@ from typing import ClassVar, TypeVar
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.changes.acls.acl_fields import ACL_FIELDS, acls_from_values
 from ktui.adapters.changes.acls.entries import distinct_principals, fetch_current_acls, validate_acls
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.client.connections.link import Link
@@ -90,6 +90,6 @@ class AclChangeOperation(Operation[R]):
             notes=tuple(f"Not {self.did}: {entry.text}: {error}" for entry, error in refused.items()),
         )
 
-    async def _is_applied(self, admin: AdminClient, entries: Collection[AclEntry]) -> bool:
+    async def _is_applied(self, admin: BrokerAdmin, entries: Collection[AclEntry]) -> bool:
         """Fetch the current ACLs and return whether they reflect the change."""
         return self.has_taken_effect(entries, await fetch_current_acls(admin))

@@ -12,8 +12,8 @@ from typing import Final
 
 from ktui.adapters.acls.evaluate import OPERATIONS, AccessDecision, evaluate_access
 from ktui.adapters.acls.model import ANY_NAME, CLUSTER_NAME, AclEntry, ResourceKind
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -70,7 +70,7 @@ class Authorizer:
     is_caller_super: bool | None
 
 
-async def fetch_settings(admin: AdminClient, brokers: Mapping[int, str]) -> AuthorizerSettings:
+async def fetch_settings(admin: BrokerAdmin, brokers: Mapping[int, str]) -> AuthorizerSettings:
     """Read the settings of one of these brokers. Raises AuthorizationError without DescribeConfigs on Cluster."""
 
     async def connected_broker(link: Link) -> int:
@@ -95,13 +95,13 @@ def _broker_principal(configs: Mapping[str, str]) -> str | None:
     return "User:ANONYMOUS" if is_plaintext else None
 
 
-async def observe_cluster(admin: AdminClient) -> list[Observation]:
+async def observe_cluster(admin: BrokerAdmin) -> list[Observation]:
     granted = await admin.authorized_operations(SubjectKind.CLUSTER, CLUSTER_NAME)
     return [_reported(ResourceKind.CLUSTER, CLUSTER_NAME, granted)] if granted else []
 
 
 async def observe_topics(
-    admin: AdminClient, acls: Iterable[AclEntry], caller: str | None
+    admin: BrokerAdmin, acls: Iterable[AclEntry], caller: str | None
 ) -> list[Observation]:
     """Ask for the caller's access to a topic without ACLs, and to a few whose ACLs are for other principals.
 

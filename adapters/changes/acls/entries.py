@@ -19,7 +19,7 @@ from ktui.adapters.acls.model import (
 )
 from ktui.adapters.acls.requests.acls import describe_acls
 from ktui.adapters.changes.acls.acl_fields import acl_command_args
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError
@@ -34,7 +34,7 @@ _KNOWN_VALUES: Final = (
 _MAX_LISTED = 20
 
 
-async def fetch_current_acls(admin: AdminClient) -> tuple[AclEntry, ...]:
+async def fetch_current_acls(admin: BrokerAdmin) -> tuple[AclEntry, ...]:
     """Fetch all ACLs of the cluster.
 
     Raises RequestError (SECURITY_DISABLED) if there is no authorizer, and AuthorizationError without Describe

@@ -31,8 +31,8 @@ from ktui.adapters.changes.acls.authorizer import (
 from ktui.adapters.changes.acls.entries import describe_acl_resource, fetch_current_acls, uncovered_acls
 from ktui.adapters.changes.acls.lockouts import ClusterAclChange
 from ktui.adapters.changes.acls.usage import Usage, used_groups, used_topics, used_transactional_ids
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -73,13 +73,13 @@ async def forecast_acl_change(
 ) -> tuple[AclForecast, HarmCheck]:
     """Predict the effects of creating or deleting ACLs, and return the check that repeats the prediction."""
 
-    async def forecast(admin: AdminClient, acls: Sequence[AclEntry]) -> AclForecast:
+    async def forecast(admin: BrokerAdmin, acls: Sequence[AclEntry]) -> AclForecast:
         gone = set(deleted)
         after = [acl for acl in dict.fromkeys((*acls, *created)) if acl not in gone]
         change = _Change(acls, after, created or deleted, is_creation=bool(created))
         return await _forecast(admin, change, context.principal, context.identity.brokers)
 
-    async def measure(admin: AdminClient) -> tuple[Harm, ...]:
+    async def measure(admin: BrokerAdmin) -> tuple[Harm, ...]:
         return (await forecast(admin, await fetch_current_acls(admin))).harms
 
     found = await forecast(context.admin, existing)
@@ -131,7 +131,7 @@ def _without_acls(kind: str, names: Iterable[str], acls: Sequence[AclEntry]) -> 
 
 
 async def _forecast(
-    admin: AdminClient, change: _Change, caller: str | None, brokers: Mapping[int, str]
+    admin: BrokerAdmin, change: _Change, caller: str | None, brokers: Mapping[int, str]
 ) -> AclForecast:
     edges = uncovered_acls(change.entries, change.fewer)
     if not edges and not change.touches_cluster:
@@ -211,7 +211,7 @@ def _access_harm(
 
 
 async def _investigate(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     change: _Change,
     edges: Sequence[AclEntry],
     caller: str | None,
@@ -240,7 +240,7 @@ async def _investigate(
 
 
 async def _read_usage(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     change: _Change,
     edges: Sequence[AclEntry],
     authorizer: Authorizer,

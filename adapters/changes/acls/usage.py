@@ -6,8 +6,8 @@ from collections.abc import Callable, Collection, Iterable
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, optional_timeout_s
 from ktui.adapters.client.client import known_values
 from ktui.adapters.client.confirmation.topics import describe_all
@@ -35,7 +35,7 @@ class Usage:
 
 
 async def used_topics(
-    admin: AdminClient, names: Collection[str] | None, select: Callable[[list[str]], list[str]]
+    admin: BrokerAdmin, names: Collection[str] | None, select: Callable[[list[str]], list[str]]
 ) -> Usage:
     """Return the topics that have been written to. `select` picks from `names`, or from all topics for None."""
     request = partial(fetch_metadata, topics=None if names is None else list(names))
@@ -51,7 +51,7 @@ async def used_topics(
     return Usage(tuple(sorted(written)), is_complete)
 
 
-async def used_groups(admin: AdminClient, brokers: Iterable[int]) -> Usage:
+async def used_groups(admin: BrokerAdmin, brokers: Iterable[int]) -> Usage:
     """Return the groups that have members."""
     directory = GroupDirectory(admin.client, brokers, broker_timeout_s=optional_timeout_s())
     listed = await directory.read()
@@ -59,7 +59,7 @@ async def used_groups(admin: AdminClient, brokers: Iterable[int]) -> Usage:
     return Usage(tuple(active), is_complete=not (listed.errors or listed.unloaded))
 
 
-async def used_transactional_ids(admin: AdminClient, brokers: Iterable[int]) -> Usage:
+async def used_transactional_ids(admin: BrokerAdmin, brokers: Iterable[int]) -> Usage:
     """Return the transactional IDs that have not expired."""
     listing = partial(transactional_ids, producers=())
     results = await best_effort_each(

@@ -12,8 +12,8 @@ from math import isfinite
 from typing import Final
 
 from ktui.adapters.changes.configs.reductions import Reduction
+from ktui.adapters.changes.leader_sizes import fetch_leader_sizes
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui.adapters.changes.topics.offset_ranges import fetch_leader_sizes
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.time_lookup.lookup import TimeLookup

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.inherited_configs import read_inherited
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.topic_checks import require_topic
@@ -125,7 +125,7 @@ def _common_value(key: str, fallbacks: Iterable[Mapping[str, str | None]]) -> st
 
 
 async def _read_current(
-    admin: AdminClient, owner: ConfigOwner, *, with_documentation: bool
+    admin: BrokerAdmin, owner: ConfigOwner, *, with_documentation: bool
 ) -> Configs | None:
     """Return the current configs, or None if they are unknown.
 

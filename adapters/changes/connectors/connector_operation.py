@@ -11,10 +11,10 @@ from collections.abc import Mapping
 from functools import partial
 from typing import ClassVar, Final, TypeVar
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
@@ -101,7 +101,7 @@ class ConnectorOperation(Operation[C]):
         return {"worker": change.worker.url, "facts": list(plan.facts)}
 
     def preconditions(self, change: C) -> Preconditions:
-        async def require_same_cluster(admin: AdminClient) -> None:
+        async def require_same_cluster(admin: BrokerAdmin) -> None:
             await check_worker_cluster(change.worker, (await admin.identity()).cluster_id)
 
         yield Precondition("worker's cluster", None, require_same_cluster)

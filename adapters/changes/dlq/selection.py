@@ -11,11 +11,11 @@ from pathlib import Path
 from threading import Event
 from typing import Final, NamedTuple
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dlq.comparison import Comparison
 from ktui.adapters.changes.dlq.newer_values import NewerValues, Replacement
 from ktui.adapters.changes.dlq.targets import TargetTopic, inspect_target
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AuthorizationError
@@ -200,7 +200,7 @@ class OutgoingRecord(NamedTuple):
 
 
 async def select_dead_letters(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     change: SendBack,
     choice: SendBackSelection,
     records: AsyncIterable[Record],
@@ -263,7 +263,7 @@ def _skip_if_already_sent(
     return True
 
 
-async def _add_target(admin: AdminClient, change: SendBack, choice: SendBackSelection, name: str) -> None:
+async def _add_target(admin: BrokerAdmin, change: SendBack, choice: SendBackSelection, name: str) -> None:
     """Look up a target topic and store it in the selection, as None if it is missing or cannot be described."""
     try:
         topic = await admin.topic(name)

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.topic_settings import topic_settings
@@ -108,7 +108,7 @@ class TargetTopic:
         return partition_for_key(name, key, self.grown_from) == source_partition
 
 
-async def inspect_target(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
+async def inspect_target(admin: BrokerAdmin, topic: TopicDescription) -> TargetTopic:
     """Build a `TargetTopic` from the configs, permissions and newest records that can be read in a short time."""
     settings, newest, permissions = await asyncio.gather(
         best_effort(admin.client.topic_configs(topic.name)),
@@ -134,7 +134,7 @@ async def inspect_target(admin: AdminClient, topic: TopicDescription) -> TargetT
     return target if newest is UNKNOWN else target.with_samples(newest)
 
 
-async def _sample_newest_records(admin: AdminClient, topic: TopicDescription) -> Sequence[Record]:
+async def _sample_newest_records(admin: BrokerAdmin, topic: TopicDescription) -> Sequence[Record]:
     """Return the topic's newest records, or none if it has only one partition."""
     return await TopicLog(admin, topic).newest(_SAMPLE_SIZE) if len(topic.partitions) > 1 else ()
 

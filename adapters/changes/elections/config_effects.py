@@ -11,8 +11,8 @@ from collections.abc import Collection, Iterator, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.preconditions import Findings
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
@@ -43,7 +43,7 @@ _UNCHECKED: Final = (
 _Candidates = Mapping[TopicPartition, ElrPartition]
 
 
-async def check_min_isr_write(admin: AdminClient, owner: ConfigOwner, *, is_overridden: bool) -> Findings:
+async def check_min_isr_write(admin: BrokerAdmin, owner: ConfigOwner, *, is_overridden: bool) -> Findings:
     """Return the warnings about erased eligibility, and a refusal if an offline partition depends on it."""
     try:
         degraded = await read_degraded(admin, owner)
@@ -74,13 +74,13 @@ def _refusal(owner: ConfigOwner, reason: str) -> GuardRefusal:
     return GuardRefusal(GuardName.CLEAN_ELECTION, f"{owner.subject_text} not changed. {reason} {override}")
 
 
-async def _may_have_elr(admin: AdminClient) -> bool:
+async def _may_have_elr(admin: BrokerAdmin) -> bool:
     """Return True unless a broker lacks the request that reports the ELR."""
     check = partial(supports, api=ApiKey.DESCRIBE_TOPIC_PARTITIONS)
     return await best_effort(admin.client.on_any_broker(ApiKey.API_VERSIONS, check)) is not False
 
 
-async def read_degraded(admin: AdminClient, owner: ConfigOwner) -> dict[TopicPartition, Partition]:
+async def read_degraded(admin: BrokerAdmin, owner: ConfigOwner) -> dict[TopicPartition, Partition]:
     """Return the partitions without a leader or a full ISR, of one topic or else of the whole cluster."""
     is_topic = owner.kind is ConfigResourceType.TOPIC
     names = [owner.name] if is_topic else await admin.client.topic_names(only_degraded=True)
@@ -92,7 +92,7 @@ async def read_degraded(admin: AdminClient, owner: ConfigOwner) -> dict[TopicPar
     }
 
 
-async def read_candidates(admin: AdminClient, degraded: Collection[TopicPartition]) -> _Candidates:
+async def read_candidates(admin: BrokerAdmin, degraded: Collection[TopicPartition]) -> _Candidates:
     """Return the partitions of the degraded topics that have an ELR or a last known leader."""
     if not degraded:
         return {}

@@ -8,8 +8,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.elections.forecast import Candidate, OfflinePartition
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import best_effort, optional_timeout_s, unknown_to_none
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.replica_epochs import last_batch_epochs
@@ -36,7 +36,7 @@ class TopicCommits:
 
 
 async def survey_offline_partitions(
-    admin: AdminClient, topic: TopicDescription, indexes: Collection[int]
+    admin: BrokerAdmin, topic: TopicDescription, indexes: Collection[int]
 ) -> tuple[OfflinePartition, ...]:
     """Return the state of those of the given partitions that have no leader."""
     wanted = frozenset(indexes)
@@ -71,7 +71,7 @@ def _offline_partition(
 
 
 async def with_last_epochs(
-    admin: AdminClient, topic: str, partitions: Sequence[OfflinePartition]
+    admin: BrokerAdmin, topic: str, partitions: Sequence[OfflinePartition]
 ) -> tuple[OfflinePartition, ...]:
     """Add the epoch of each candidate's last batch, where there are several candidates and it can be read."""
     ends: dict[int, dict[int, int]] = {}
@@ -97,7 +97,7 @@ async def with_last_epochs(
     )
 
 
-async def _read_eligible_leaders(admin: AdminClient, topic: str) -> Mapping[int, ElrPartition]:
+async def _read_eligible_leaders(admin: BrokerAdmin, topic: str) -> Mapping[int, ElrPartition]:
     """Return the partitions with their eligible leader replicas, by index."""
     describe = partial(describe_topic_partitions, name=topic)
     try:
@@ -108,7 +108,7 @@ async def _read_eligible_leaders(admin: AdminClient, topic: str) -> Mapping[int,
 
 
 async def read_candidates(
-    admin: AdminClient, broker: int, topic: str, indexes: Sequence[int]
+    admin: BrokerAdmin, broker: int, topic: str, indexes: Sequence[int]
 ) -> dict[int, Candidate]:
     """Read the end offsets of one broker's replicas, by partition. A failure is stored in the candidate."""
     results: Mapping[int, int | AdapterError]
@@ -129,7 +129,7 @@ async def read_candidates(
     return candidates
 
 
-async def read_commits(admin: AdminClient, topic: str, indexes: Sequence[int]) -> TopicCommits:
+async def read_commits(admin: BrokerAdmin, topic: str, indexes: Sequence[int]) -> TopicCommits:
     """Read the offsets of all groups on these partitions. A coordinator that fails does not hide the others."""
     timeout_s = optional_timeout_s(_GROUP_SCAN_TIMEOUT_S)
     directory = GroupDirectory(admin.client, (await admin.identity()).brokers, broker_timeout_s=timeout_s)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import search_groups
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.groups.model import GroupType
 
@@ -20,7 +20,7 @@ _TYPES_BY_PREFIX: Final = {
 _OFFSET_RESET: Final = "share.auto.offset.reset"
 
 
-async def group_config_warnings(admin: AdminClient, name: str, keys: Collection[str]) -> list[str]:
+async def group_config_warnings(admin: BrokerAdmin, name: str, keys: Collection[str]) -> list[str]:
     """Return warnings if the group does not exist, or ignores some of the configs that will be set."""
     if not keys:
         return []

@@ -9,9 +9,9 @@ from difflib import get_close_matches
 from functools import partial
 from typing import Final, TypeVar
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.known_groups import known_group, remember_groups
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_timeout_s
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.link import Link
@@ -29,12 +29,10 @@ from ktui.adapters.common.errors import (
     NotSupportedError,
     RequestError,
     UnknownOutcomeError,
-    WrongClusterError,
 )
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.request_errors import SimilarNameError, kafka_error
 from ktui.adapters.common.suggestions import STATUS
-from ktui.adapters.groups.directory import GroupDirectory
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.listed_groups import ListedGroups
 from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType
@@ -75,34 +73,12 @@ class CurrentGroup:
         return f"broker {self.listed.coordinator}, the group coordinator"
 
 
-async def _directory(admin: AdminClient) -> GroupDirectory:
-    identity = await admin.client.avoiding_stale_brokers(admin.identity)
-    return GroupDirectory(admin.client, identity.brokers, broker_timeout_s=optional_timeout_s())
-
-
-def _raise_refusal(listed: ListedGroups) -> None:
-    """Raise a broker's refusal to list groups at all, which "there is no such group" would hide."""
-    for error in listed.errors.values():
-        if isinstance(error, WrongClusterError | NotSupportedError):
-            raise error
-
-
-async def listed_group(admin: AdminClient, name: str) -> GroupListing | None:
-    """Return the group's listing, which names its coordinator. None does not prove that the group is absent."""
-    if (known := known_group(name)) is not None:
-        return known
-    listed = await (await _directory(admin)).list_unverified()
-    _raise_refusal(listed)
-    return listed.groups.get(name)
-
-
-async def search_groups(admin: AdminClient, names: Collection[str]) -> ListedGroups:
+async def search_groups(admin: BrokerAdmin, names: Collection[str]) -> ListedGroups:
     """Find the named groups. Raises RequestError if one that is not listed may exist without a coordinator.
 
     Any other unlisted group is absent, unless it has `possible_coordinators`.
     """
-    listed = await (await _directory(admin)).find(names)
-    _raise_refusal(listed)
+    listed = await admin.find_groups(names)
     remember_groups(listed.groups)
     for name in names:
         if (reason := listed.why_unavailable(name)) is not None:
@@ -127,7 +103,7 @@ async def _similar_name(name: str, names: Collection[str]) -> str | None:
     return next(iter(await asyncio.to_thread(get_close_matches, name, names, 1, _NAME_SIMILARITY)), None)
 
 
-async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
+async def require_group(admin: BrokerAdmin, name: str) -> CurrentGroup:
     """Fetch the members and offsets of an existing group.
 
     Raises RequestError if the group does not exist, and AuthorizationError if it may not be described.
@@ -141,12 +117,12 @@ async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
     return await describe_group(admin, listed.groups[name])
 
 
-async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[CurrentGroup]:
+async def require_groups(admin: BrokerAdmin, names: Sequence[str]) -> list[CurrentGroup]:
     """Fetch several groups like `require_group`, but share one listing among them."""
     return [await describe_group(admin, listed) for listed in await require_listings(admin, names)]
 
 
-async def require_listings(admin: AdminClient, names: Sequence[str]) -> list[GroupListing]:
+async def require_listings(admin: BrokerAdmin, names: Sequence[str]) -> list[GroupListing]:
     """Find the coordinators of several groups. Raises RequestError if one of the groups does not exist."""
     listed = await search_groups(admin, names)
     for name in names:
@@ -155,7 +131,7 @@ async def require_listings(admin: AdminClient, names: Sequence[str]) -> list[Gro
     return [listed.groups[name] for name in names]
 
 
-async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
+async def fetch_group_or_new(admin: BrokerAdmin, name: str) -> CurrentGroup:
     """Fetch a group's members and offsets, or return a new empty group if no broker can have it."""
     if (group := await _describe_known_group(admin, name)) is not None:
         return group
@@ -171,7 +147,7 @@ async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
     )
 
 
-async def _describe_known_group(admin: AdminClient, name: str) -> CurrentGroup | None:
+async def _describe_known_group(admin: BrokerAdmin, name: str) -> CurrentGroup | None:
     """Describe a group by its earlier listing. Return None if only a new listing can tell what became of it."""
     listed = known_group(name)
     if listed is None:
@@ -184,7 +160,7 @@ async def _describe_known_group(admin: AdminClient, name: str) -> CurrentGroup |
     return None if group.seen.state == "Dead" else group
 
 
-async def describe_group(admin: AdminClient, listed: GroupListing) -> CurrentGroup:
+async def describe_group(admin: BrokerAdmin, listed: GroupListing) -> CurrentGroup:
     """Read a listed group's members and offsets from its coordinator. Raises AuthorizationError if unreadable."""
     name = listed.name
 
@@ -213,7 +189,7 @@ async def describe_group(admin: AdminClient, listed: GroupListing) -> CurrentGro
     )
 
 
-async def may_have_hidden_offsets(admin: AdminClient, there: CurrentGroup) -> bool:
+async def may_have_hidden_offsets(admin: BrokerAdmin, there: CurrentGroup) -> bool:
     """Return whether the group may have offsets on topics that the principal may not describe.
 
     Brokers omit such offsets from their responses. The result is also True if the check fails.
@@ -227,7 +203,7 @@ async def may_have_hidden_offsets(admin: AdminClient, there: CurrentGroup) -> bo
 
 
 async def reject_hidden_topics(
-    admin: AdminClient, there: CurrentGroup, topics: Collection[str], not_done_text: str
+    admin: BrokerAdmin, there: CurrentGroup, topics: Collection[str], not_done_text: str
 ) -> None:
     """Raise AuthorizationError if the principal may not describe one of the topics.
 
@@ -252,7 +228,7 @@ async def reject_hidden_topics(
 
 
 async def change_group(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     api: ApiKey,
     name: str,
     send: Send[T],
@@ -288,19 +264,19 @@ async def change_group(
 
 
 async def send_to_coordinator(
-    admin: AdminClient, api: ApiKey, name: str, send: Send[T], within_s: float, listed: GroupListing | None
+    admin: BrokerAdmin, api: ApiKey, name: str, send: Send[T], within_s: float, listed: GroupListing | None
 ) -> T:
     """Send a request to the coordinator of a group, which may be a new one. `listed` saves a new listing.
 
     An existing group is found with ListGroups, because FindCoordinator can block while ZooKeeper is down.
     """
     with suppress(NotSupportedError):  # A server without ListGroups still answers FindCoordinator.
-        listed = listed or await before_change(listed_group(admin, name))
+        listed = listed or await before_change(admin.listed_group(name))
     coordinator = None if listed is None else listed.coordinator
     return await admin.client.on_coordinator(api, name, send, coordinator=coordinator, within_s=within_s)
 
 
-async def read_from_coordinator(admin: AdminClient, group: GroupListing, send: Send[T]) -> T:
+async def read_from_coordinator(admin: BrokerAdmin, group: GroupListing, send: Send[T]) -> T:
     """Send a read request to the coordinator of a listed group."""
     return await admin.client.on_coordinator(
         ApiKey.OFFSET_FETCH, group.name, send, coordinator=group.coordinator

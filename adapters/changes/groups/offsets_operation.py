@@ -8,7 +8,6 @@ from dataclasses import field
 from functools import partial
 from typing import ClassVar, TypeVar
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.groups.coordinators import (
@@ -17,6 +16,7 @@ from ktui.adapters.changes.groups.coordinators import (
     fetch_group_or_new,
     format_group_partition,
 )
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
@@ -78,7 +78,7 @@ class OffsetsOperation(Operation[O]):
         """Send the change to the group's coordinator and return the result for each partition."""
 
     @abstractmethod
-    async def has_taken_effect(self, admin: AdminClient, change: O) -> bool:
+    async def has_taken_effect(self, admin: BrokerAdmin, change: O) -> bool:
         """Return whether the offsets that the coordinator reports reflect the change."""
 
     @abstractmethod

@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping
 from datetime import tzinfo
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.concurrent_reads import best_effort_each
 from ktui.adapters.changes.groups.coordinators import format_group_partition
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import PartitionReader
@@ -30,7 +30,7 @@ _MAX_READS: Final = 50
 
 
 async def read_next_record(
-    admin: AdminClient, topic: TopicDescription, index: int, offset: int, end: int
+    admin: BrokerAdmin, topic: TopicDescription, index: int, offset: int, end: int
 ) -> Record | None:
     """Return the first committed record from `offset` up to `end`, or None if there is none to read now.
 
@@ -41,7 +41,7 @@ async def read_next_record(
 
 
 def _committed_records(
-    admin: AdminClient, topic: TopicDescription, index: int, offsets: range
+    admin: BrokerAdmin, topic: TopicDescription, index: int, offsets: range
 ) -> RecordStream:
     """Return a read-committed stream of a partition's records in the offset range."""
     reader = PartitionReader(admin.client, topic, read_committed=True)
@@ -49,7 +49,7 @@ def _committed_records(
 
 
 async def preview_next_records(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     topics: Mapping[str, TopicDescription],
     places: Mapping[TopicPartition, int],
     ends: Mapping[TopicPartition, int],
@@ -80,7 +80,7 @@ def summarize_record(record: Record, masks: Masks, zone: tzinfo | None) -> str:
 
 
 async def record_to_skip(
-    admin: AdminClient, group: str, topic: TopicDescription, index: int, offset: int | None, end: int
+    admin: BrokerAdmin, group: str, topic: TopicDescription, index: int, offset: int | None, end: int
 ) -> Record:
     """Return the record that the group would consume next. Raises RequestError if there is none."""
     not_done = f"{group} was not changed"

@@ -9,12 +9,12 @@ from dataclasses import field, replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.recent_commits import (
     format_commit_age,
     read_commit_age,
     unknown_commits_text,
 )
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
@@ -89,7 +89,7 @@ class _Search:
 
 
 async def find_consuming_groups(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     topic: TopicDescription,
     *,
     needs_all: bool = False,
@@ -116,7 +116,7 @@ async def read_consumers(
 
 
 async def _search(
-    admin: AdminClient, topic: TopicDescription, shared: SharedGroupScan | None = None
+    admin: BrokerAdmin, topic: TopicDescription, shared: SharedGroupScan | None = None
 ) -> _Search:
     """Scan all coordinators for the topic's groups. Raises AdapterError if one does not respond."""
     scan = GroupScan(admin.client, {topic.name: range(len(topic.partitions))})
@@ -134,7 +134,7 @@ def _summarize_scan(scan: GroupScan, topic: TopicDescription, ranges: Mapping[in
 
 
 async def with_recent_commits(
-    admin: AdminClient, topic: str, readers: Sequence[ReadingGroup]
+    admin: BrokerAdmin, topic: str, readers: Sequence[ReadingGroup]
 ) -> tuple[ReadingGroup, ...]:
     """Return the groups with `commit_age_s` filled in for those that have no members on the topic."""
     empty = sorted((one for one in readers if not one.members), key=lambda one: one.lag or 0)

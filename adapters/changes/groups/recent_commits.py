@@ -6,8 +6,8 @@ from collections.abc import Collection
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import CurrentGroup
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, optional_timeout_s
 from ktui.adapters.changes.user_sources import user_sources
 from ktui.adapters.changes.user_warnings import gap_warnings
@@ -38,13 +38,13 @@ class Committers:
         return (*self.about_mirror, *self.about_consumer)
 
 
-async def read_commit_age(admin: AdminClient, group: str, topics: Collection[str]) -> float | Unknown | None:
+async def read_commit_age(admin: BrokerAdmin, group: str, topics: Collection[str]) -> float | Unknown | None:
     """Return the age in seconds of an empty group's recent commit on these topics, or None if there is none."""
     log = await _read_log(admin, group)
     return commit_age(log, topics) if isinstance(log, GroupLog) else log
 
 
-async def _read_log(admin: AdminClient, group: str) -> GroupLog | Unknown | None:
+async def _read_log(admin: BrokerAdmin, group: str) -> GroupLog | Unknown | None:
     async def read() -> GroupLog | None:
         # On such a server, every plan would carry the same caveat.
         if await admin.topic(OFFSETS_TOPIC) is None:
@@ -61,13 +61,13 @@ def commit_age(log: GroupLog, topics: Collection[str]) -> float | Unknown | None
 
 
 async def overwrite_warnings(
-    admin: AdminClient, group: CurrentGroup, topics: Collection[str]
+    admin: BrokerAdmin, group: CurrentGroup, topics: Collection[str]
 ) -> tuple[str, ...]:
     """Warn if MirrorMaker or a consumer without membership may undo a change to the group's offsets on these topics."""
     return (await read_committers(admin, group, topics)).warnings
 
 
-async def read_committers(admin: AdminClient, group: CurrentGroup, topics: Collection[str]) -> Committers:
+async def read_committers(admin: BrokerAdmin, group: CurrentGroup, topics: Collection[str]) -> Committers:
     """Look for MirrorMaker and for a consumer without membership on these topics. It never fails."""
     if group.seen.is_live:
         return Committers()
@@ -86,7 +86,7 @@ async def read_committers(admin: AdminClient, group: CurrentGroup, topics: Colle
 
 
 async def _read_checkpoints(
-    admin: AdminClient, group: str, topics: Collection[str]
+    admin: BrokerAdmin, group: str, topics: Collection[str]
 ) -> tuple[GroupCheckpoints | None, tuple[str, ...]]:
     """Return the group's checkpoints on these topics, and a warning if there may be others."""
     search = UserSearch(user_sources(admin), {}, (Check.MIRROR_MAKER,), mirror_logs=(MirrorLog.CHECKPOINTS,))
@@ -96,7 +96,7 @@ async def _read_checkpoints(
     )
 
 
-async def _read_consumer(admin: AdminClient, group: CurrentGroup, topics: Collection[str]) -> Committers:
+async def _read_consumer(admin: BrokerAdmin, group: CurrentGroup, topics: Collection[str]) -> Committers:
     if not any(topic in topics for topic, _ in group.offsets):
         return Committers()
     name = group.listed.name

@@ -9,11 +9,11 @@ import time
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import CurrentGroup, format_group_partition
 from ktui.adapters.changes.groups.recent_commits import Committers, format_commit_age, read_committers
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.formats import counted, first_few
@@ -43,7 +43,7 @@ def past_end_check(change: ResetOffsets, unread: Mapping[TopicPartition, range])
         )
         harms = (Harm(HarmKind.SKIP_RECORDS, text, change.group),)
 
-    async def measure(admin: AdminClient) -> tuple[Harm, ...]:
+    async def measure(admin: BrokerAdmin) -> tuple[Harm, ...]:
         return harms
 
     return HarmCheck(harms, measure)
@@ -69,7 +69,7 @@ async def consumer_check(
         )
         return (Harm(HarmKind.CONFLICT_WITH_CONSUMER, text, change.group),)
 
-    async def measure(admin: AdminClient) -> tuple[Harm, ...]:
+    async def measure(admin: BrokerAdmin) -> tuple[Harm, ...]:
         if not keys or (not committers.about_consumer and time.monotonic() - read_at_s < _QUIET_S):
             return ()
         return await find(await read_committers(admin, group, {topic for topic, _ in keys}))

@@ -10,12 +10,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import NamedTuple
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
     format_group_partition,
     read_from_coordinator,
 )
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.link import Link
@@ -45,7 +45,7 @@ def is_share_group(group: CurrentGroup) -> bool:
     return group.listed.type is GroupType.SHARE
 
 
-async def known_partitions(admin: AdminClient, group: CurrentGroup) -> list[TopicPartition]:
+async def known_partitions(admin: BrokerAdmin, group: CurrentGroup) -> list[TopicPartition]:
     """Return the partitions that have an offset, and for a share group also those that have none yet."""
     if not is_share_group(group):
         return sorted(group.offsets)
@@ -54,7 +54,7 @@ async def known_partitions(admin: AdminClient, group: CurrentGroup) -> list[Topi
 
 
 async def read_positions(
-    admin: AdminClient, group: CurrentGroup, ends: Mapping[TopicPartition, int]
+    admin: BrokerAdmin, group: CurrentGroup, ends: Mapping[TopicPartition, int]
 ) -> SharePositions:
     """Return the group's positions in these partitions.
 
@@ -79,7 +79,7 @@ async def read_positions(
 
 
 async def current_offsets(
-    admin: AdminClient, group: CurrentGroup, keys: Iterable[TopicPartition]
+    admin: BrokerAdmin, group: CurrentGroup, keys: Iterable[TopicPartition]
 ) -> Mapping[TopicPartition, int]:
     """Return the offset before which all records are acknowledged, for these partitions. Raises AdapterError."""
     ranges = all_values(await admin.client.offset_ranges(list(keys)))
@@ -87,7 +87,7 @@ async def current_offsets(
 
 
 async def restorable_offsets(
-    admin: AdminClient, group: CurrentGroup, keys: Iterable[TopicPartition]
+    admin: BrokerAdmin, group: CurrentGroup, keys: Iterable[TopicPartition]
 ) -> Mapping[TopicPartition, int]:
     """Return the offsets that would restore any group's position. A share group's stored ones can trail it."""
     stored = {key: group.offsets[key] for key in keys}

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import CurrentGroup
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.user_sources import user_sources
 from ktui.adapters.common.formats import first_few
@@ -14,7 +14,7 @@ from ktui.adapters.topic_users.streams import find_state_topics
 _MAX_NAMES: Final = 2
 
 
-async def streams_state_warnings(admin: AdminClient, group: CurrentGroup) -> tuple[str, ...]:
+async def streams_state_warnings(admin: BrokerAdmin, group: CurrentGroup) -> tuple[str, ...]:
     """Return a warning if the group is, or seems to be, a Streams application with state."""
     name = group.listed.name
     found = await best_effort(find_state_topics(user_sources(admin), group.listed))

@@ -11,7 +11,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     CLUSTER_RESOURCE,
     Change,
@@ -24,6 +23,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -171,7 +171,7 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
         }
 
     def preconditions(self, change: AbortTransaction) -> Preconditions:
-        async def require_same_producer(admin: AdminClient) -> None:
+        async def require_same_producer(admin: BrokerAdmin) -> None:
             topic = await require_topic(admin, change.topic, change.topic_id)
             if (await _require_hanging(admin, change, topic))[0].producer != change.producer:
                 raise _not_hanging(
@@ -231,7 +231,7 @@ def _marker_permission(change: AbortTransaction) -> PermissionRequirement:
 
 
 async def _open_producers(
-    admin: AdminClient, partition: TopicPartition, leaders: LeaderMap | None = None
+    admin: BrokerAdmin, partition: TopicPartition, leaders: LeaderMap | None = None
 ) -> dict[int, PartitionProducer]:
     """Return the producers that have a transaction open on the partition, by its start offset."""
     results = await admin.client.on_leaders(
@@ -242,7 +242,7 @@ async def _open_producers(
 
 
 async def _require_hanging(
-    admin: AdminClient, change: AbortTransaction, topic: TopicDescription
+    admin: BrokerAdmin, change: AbortTransaction, topic: TopicDescription
 ) -> tuple[PartitionProducer, Transaction | None]:
     """Return the transaction's producer and the coordinator's state for it. Raises GuardError unless it is hanging."""
     if change.partition >= len(topic.partitions):
@@ -283,11 +283,11 @@ def _refusal_reason(verdict: TransactionVerdict | None, transaction: Transaction
     return f"it is live, so its producer can still commit it. Wait, or end it on all its partitions with `{command}`"
 
 
-async def _is_open(admin: AdminClient, change: AbortTransaction) -> bool:
+async def _is_open(admin: BrokerAdmin, change: AbortTransaction) -> bool:
     return change.start_offset in await _open_producers(admin, change.topic_partition)
 
 
-async def _remaining_notes(admin: AdminClient, change: AbortTransaction) -> tuple[str, ...]:
+async def _remaining_notes(admin: BrokerAdmin, change: AbortTransaction) -> tuple[str, ...]:
     """Return a note if the partition is still held back, or if that cannot be checked."""
     key = change.topic_partition
     name = f"{change.topic}-{change.partition}"

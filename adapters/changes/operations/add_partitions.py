@@ -9,7 +9,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -21,7 +20,8 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION, Harm, HarmCheck, HarmKind
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION, BrokerAdmin
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
@@ -207,7 +207,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     def preconditions(self, change: AddPartitions) -> Preconditions:
         yield same_topic(change.topic, change.topic_id)
 
-    async def validate(self, admin: AdminClient, change: AddPartitions, timeout_s: float) -> ChangeResult:
+    async def validate(self, admin: BrokerAdmin, change: AddPartitions, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""
         result = await _send_request(admin, change, timeout_s, validate_only=True)
         if result.code:
@@ -248,7 +248,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         )
 
 
-async def _read_harms(admin: AdminClient, topic: TopicDescription) -> tuple[Harm, ...]:
+async def _read_harms(admin: BrokerAdmin, topic: TopicDescription) -> tuple[Harm, ...]:
     """Return a harm if the topic is known to be compacted, and not known to be empty."""
     configs = unknown_to_none(await best_effort(admin.client.topic_configs(topic.name))) or {}
     if _POLICY not in configs or not TopicSettings(cleanup_policy=configs[_POLICY].value).is_compacted:
@@ -275,7 +275,7 @@ def _not_moving(context: PlanContext, change: AddPartitions, *, is_moving: bool)
     if not _copies_replica_count(context, change) or change.ignores_reassignment:
         return ()
 
-    async def read(admin: AdminClient) -> bool:
+    async def read(admin: BrokerAdmin) -> bool:
         topic = await require_topic(admin, change.topic)
         return bool(unknown_to_none(await read_reassignments(admin, topic, context.target.timeout_s)))
 
@@ -311,7 +311,7 @@ def _partition_args(change: AddPartitions) -> tuple[str, ...]:
 
 
 async def _send_request(
-    admin: AdminClient, change: AddPartitions, timeout_s: float, *, validate_only: bool
+    admin: BrokerAdmin, change: AddPartitions, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
     """Send CreatePartitions to the controller and return its result."""
 

@@ -8,7 +8,8 @@ from functools import partial
 
 from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, PlanContext
+from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.quorum.listeners import format_listeners, look_up_listeners, parse_listener
 from ktui.adapters.changes.quorum.voter_operation import (

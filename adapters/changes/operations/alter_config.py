@@ -7,7 +7,6 @@ from dataclasses import field, replace
 from decimal import Decimal
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -31,6 +30,7 @@ from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_e
 from ktui.adapters.changes.groups.config_warnings import group_config_warnings
 from ktui.adapters.changes.harms import Harm, HarmCheck
 from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
@@ -193,7 +193,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
             check = partial(check_min_isr_write, owner=change.owner, is_overridden=change.ignores_elr)
             yield safeguard("eligible leaders", check)
 
-    async def validate(self, admin: AdminClient, change: AlterConfig, timeout_s: float) -> ChangeResult:
+    async def validate(self, admin: BrokerAdmin, change: AlterConfig, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""
         result = await _send_request(admin, change, timeout_s, validate_only=True)
         if result.code:
@@ -267,7 +267,7 @@ async def _read_state(context: PlanContext, change: AlterConfig) -> ConfigState:
     return await read_config_state(context, change.owner, change.sets, change.deletes, change.topic_id)
 
 
-async def _measure(context: PlanContext, change: AlterConfig, admin: AdminClient) -> Sequence[Harm]:
+async def _measure(context: PlanContext, change: AlterConfig, admin: BrokerAdmin) -> Sequence[Harm]:
     context = replace(context, admin=admin)
     return (await read_forecast(context, await _read_state(context, change))).harms
 
@@ -439,7 +439,7 @@ def config_steps(change: AlterConfig) -> list[tuple[str, ConfigStep, str | None]
 
 
 def config_proof(
-    admin: AdminClient, change: AlterConfig, *, is_taken: bool
+    admin: BrokerAdmin, change: AlterConfig, *, is_taken: bool
 ) -> Proof[dict[str, _NormalizedValue]]:
     """Return a `Proof` that reads the configs back and compares them with the requested values.
 
@@ -453,7 +453,7 @@ def config_proof(
 
 
 async def _send_request(
-    admin: AdminClient, change: AlterConfig, timeout_s: float, *, validate_only: bool
+    admin: BrokerAdmin, change: AlterConfig, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
     """Send IncrementalAlterConfigs to the affected broker, or else to the controller."""
     owner = change.owner
@@ -471,7 +471,7 @@ async def _send_request(
 
 
 async def _read_overrides(
-    admin: AdminClient, change: AlterConfig, *, is_accepted: bool
+    admin: BrokerAdmin, change: AlterConfig, *, is_accepted: bool
 ) -> dict[str, _NormalizedValue]:
     """Return the current override for each key in the change, with None for inherited values.
 

@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -17,6 +16,7 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.elections.config_effects import IGNORE_ELR
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.operations.alter_config import (
     UNDO_CAUTION,
@@ -172,7 +172,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     def preconditions(self, change: AlterConfigs) -> Preconditions:
         return (fact for topic in change.topics for fact in _SINGLE_OPERATION.preconditions(topic))
 
-    async def validate(self, admin: AdminClient, change: AlterConfigs, timeout_s: float) -> ChangeResult:
+    async def validate(self, admin: BrokerAdmin, change: AlterConfigs, timeout_s: float) -> ChangeResult:
         """Send the requests in validate-only mode. Raises RequestError if any topic is rejected."""
         for batch in _batches(change):
             results = await _send_request(admin, batch, timeout_s, validate_only=True)
@@ -275,7 +275,7 @@ def _matching_args(change: AlterConfigs) -> tuple[str, ...]:
 
 
 async def _send_request(
-    admin: AdminClient, change: AlterConfigs, timeout_s: float, *, validate_only: bool
+    admin: BrokerAdmin, change: AlterConfigs, timeout_s: float, *, validate_only: bool
 ) -> Sequence[ChangeResult]:
     """Send IncrementalAlterConfigs to the controller and return the results in topic order."""
     resources = {(topic.owner.kind, topic.owner.name): config_steps(topic) for topic in change.topics}

@@ -11,10 +11,10 @@ import threading
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import field, replace
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import ChangeGuard, GuardName, GuardRefusal
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Findings, Precondition, Preconditions, safeguard
@@ -133,7 +133,7 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
         }
 
     def preconditions(self, change: BalanceDisks) -> Preconditions:
-        async def require_moves(admin: AdminClient) -> None:
+        async def require_moves(admin: BrokerAdmin) -> None:
             if not before:
                 raise NothingToDoError("Nothing was changed: the plan has no moves.")
             await check_replicas_unchanged(admin, before)

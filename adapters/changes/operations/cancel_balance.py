@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, DocumentedChange, PermissionRequirement
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.harms import Harm, HarmCheck
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -97,7 +97,7 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
         return await abandon_moves(context, change.journal)
 
 
-async def _measure_harms(context: PlanContext, journal: MoveJournal, admin: AdminClient) -> tuple[Harm, ...]:
+async def _measure_harms(context: PlanContext, journal: MoveJournal, admin: BrokerAdmin) -> tuple[Harm, ...]:
     """Return the harms of cancelling the moves that are running now. The journal may be behind the cluster."""
     running = unknown_to_none(await best_effort(fetch_reassignments(admin, context.target.timeout_s))) or {}
     own = {move.partition: running[move.partition] for move in journal.remaining if move.partition in running}

@@ -6,7 +6,6 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import field, replace
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -17,7 +16,8 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.harms import Harm, HarmCheck
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION, BrokerAdmin
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import (
     PARTITIONS,
     PartitionsToElect,
@@ -151,7 +151,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             stopped_write_harms, moves=moves, is_min_isr_strict=has_strict_min_isr(context.identity.release)
         )
 
-        async def measure(admin: AdminClient) -> tuple[Harm, ...]:
+        async def measure(admin: BrokerAdmin) -> tuple[Harm, ...]:
             now = await best_effort(describe_partitions(admin, change.partitions))
             return () if now is UNKNOWN else await find_harms(admin, now)
 
@@ -267,7 +267,7 @@ async def _wait_for_completed_partitions(
     return await context.patience.poll_until(poll, lambda found: found is not None)
 
 
-async def _completed_partitions(admin: AdminClient, change: CancelReassignment) -> set[TopicPartition] | None:
+async def _completed_partitions(admin: BrokerAdmin, change: CancelReassignment) -> set[TopicPartition] | None:
     """Return the partitions that are on their target brokers.
 
     Returns None if any partition is on neither its target brokers nor its original ones.

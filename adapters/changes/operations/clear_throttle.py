@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -15,6 +14,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -133,7 +133,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         )
 
 
-async def _is_throttle_removed(admin: AdminClient, change: ClearThrottle, owners: set[ConfigOwner]) -> bool:
+async def _is_throttle_removed(admin: BrokerAdmin, change: ClearThrottle, owners: set[ConfigOwner]) -> bool:
     """Return whether all brokers responded and none of the given brokers or topics is throttled."""
     throttles = await fetch_throttle_status(admin, change.topics)
     throttled = {*map(ConfigOwner.broker, throttles.brokers), *map(ConfigOwner.topic, throttles.topics)}

@@ -18,9 +18,9 @@ from ktui.adapters.changes.acls.entries import (
 )
 from ktui.adapters.changes.acls.forecast import forecast_acl_change
 from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION, HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import PlanDraft
@@ -94,7 +94,7 @@ class CreateAclsOperation(AclChangeOperation[CreateAcls]):
         return set(entries) <= set(there)
 
 
-async def _supports_cidr(admin: AdminClient) -> bool | None:
+async def _supports_cidr(admin: BrokerAdmin) -> bool | None:
     """Return whether the cluster supports CIDR ranges as ACL hosts, or None if the queried broker does not respond."""
     versions = await best_effort(admin.client.on_any_broker(ApiKey.API_VERSIONS, api_versions))
     if versions is UNKNOWN:

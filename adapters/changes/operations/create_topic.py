@@ -7,10 +7,11 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.broker_availability import read_cordoned, read_fenced
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
@@ -130,14 +131,14 @@ class CreateTopicOperation(Operation[CreateTopic]):
         }
 
     def preconditions(self, change: CreateTopic) -> Preconditions:
-        async def require_free_name(admin: AdminClient) -> None:
+        async def require_free_name(admin: BrokerAdmin) -> None:
             with suppress(AuthorizationError):  # Without Describe, the check is left to the controller.
                 if await admin.topic(change.name) is not None:
                     raise _request_error(change, ChangeResult(ErrorCode.TOPIC_ALREADY_EXISTS))
 
         yield Precondition("free name", None, require_free_name)
 
-    async def validate(self, admin: AdminClient, change: CreateTopic, timeout_s: float) -> ChangeResult:
+    async def validate(self, admin: BrokerAdmin, change: CreateTopic, timeout_s: float) -> ChangeResult:
         """Run CreateTopics in validate-only mode. The result has the settings that the topic would get."""
         result = await admin.create(change, validate_only=True, timeout_s=timeout_s)
         if result.code:

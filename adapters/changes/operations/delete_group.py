@@ -6,7 +6,6 @@ from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
@@ -25,6 +24,7 @@ from ktui.adapters.changes.groups.coordinators import (
     search_groups,
 )
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -102,7 +102,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         return deletion_evidence(change.group, lost, is_gone=is_gone)
 
 
-async def draft_deletion(admin: AdminClient, change: DeleteGroup, state: CurrentGroup) -> PlanDraft:
+async def draft_deletion(admin: BrokerAdmin, change: DeleteGroup, state: CurrentGroup) -> PlanDraft:
     """Draft the deletion of a group. Raises RequestError if the group has members."""
     reject_active_group(state, f"{change.group} was not deleted")
     topics = _committed_topics(state)
@@ -173,7 +173,7 @@ def _undo_text(state: CurrentGroup) -> str:
     return f"not possible. New consumers in this group will start from the position set by {reset}."
 
 
-async def _is_deleted(admin: AdminClient, group: str) -> bool:
+async def _is_deleted(admin: BrokerAdmin, group: str) -> bool:
     """Return whether no broker lists the group. Returns False if a broker did not respond, since it may still
     have the group.
     """

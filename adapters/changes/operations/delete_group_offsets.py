@@ -9,7 +9,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.groups import share_groups
 from ktui.adapters.changes.groups.coordinators import (
@@ -20,6 +19,7 @@ from ktui.adapters.changes.groups.coordinators import (
 )
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
@@ -157,7 +157,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         send = delete_share_offsets if change.is_share_group else delete_offsets
         return await send(link, change.group, self.keys(change))
 
-    async def has_taken_effect(self, admin: AdminClient, change: DeleteGroupOffsets) -> bool:
+    async def has_taken_effect(self, admin: BrokerAdmin, change: DeleteGroupOffsets) -> bool:
         """Return whether the group no longer has any of the deleted offsets."""
         state = await require_group(admin, change.group)
         return state.offsets.keys().isdisjoint(self.keys(change))

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from ktui.adapters.acls.quota_limits import BY_KEY, quota_display_name, sort_quota_values
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.quotas.kafka_command import kafka_quota_command
@@ -91,7 +91,7 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
         """Return the names of the deleted quotas, separated by commas."""
         return ", ".join(map(quota_display_name, change.limits))
 
-    async def limits(self, admin: AdminClient, change: DeleteQuota) -> Limits:
+    async def limits(self, admin: BrokerAdmin, change: DeleteQuota) -> Limits:
         """Read the entity's current quotas and return those to delete, each mapped to None."""
         return self._quotas_to_delete(change, limits_for_entity(await fetch_all_quotas(admin), change.entity))
 

@@ -7,7 +7,6 @@ from dataclasses import field, replace
 from datetime import UTC, tzinfo
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
@@ -18,9 +17,10 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.disputes import still_undisputed
 from ktui.adapters.changes.evidence import ChangeEvidence, with_outcome
 from ktui.adapters.changes.groups.readers import read_record_use
+from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION, BrokerAdmin
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.offsets_at_time import require_offsets_at_time
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
@@ -207,7 +207,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         }
 
     def preconditions(self, change: DeleteRecords) -> Preconditions:
-        async def read(admin: AdminClient) -> Mapping[int, int]:
+        async def read(admin: BrokerAdmin) -> Mapping[int, int]:
             topic = await require_topic(admin, change.topic, change.topic_id)
             bounds = await _read_bounds(admin, replace(change, partitions=tuple(change.before)), topic)
             return {index: cutoff for index, (_, cutoff, _) in bounds.items()}
@@ -305,7 +305,7 @@ def _selected_partitions(topic: TopicDescription, change: DeleteRecords) -> list
     return [(topic.name, index) for index in wanted]
 
 
-async def _read_bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDescription) -> _Bounds:
+async def _read_bounds(admin: BrokerAdmin, change: DeleteRecords, topic: TopicDescription) -> _Bounds:
     """Fetch each partition's offset range and compute the first offset to keep."""
     partitions = _selected_partitions(topic, change)
     leaders = LeaderMap([topic])
@@ -376,7 +376,7 @@ def _is_success(result: DeletedRecords | _NoResponse) -> bool:
 
 
 async def _confirm_deletions(
-    admin: AdminClient, change: DeleteRecords, indexes: Collection[int]
+    admin: BrokerAdmin, change: DeleteRecords, indexes: Collection[int]
 ) -> dict[int, DeletedRecords]:
     """Return a success result for each partition whose log start offset has reached the cutoff."""
     topic = await require_topic(admin, change.topic, change.topic_id)

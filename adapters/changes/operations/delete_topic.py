@@ -13,11 +13,12 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient, TopicDefaults
+from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.disputes import IGNORE_DISPUTE, topic_to_delete
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.groups.readers import read_topic_use
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
@@ -148,7 +149,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             return _with_backup(context, draft, topic, change.backup_directory)
         return await _expecting_no_writes(context, draft, topic, ranges)
 
-    async def refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+    async def refreshed(self, admin: BrokerAdmin, plan: ChangePlan) -> ChangePlan:
         current = await gather_in_batches(
             (_current_definition(admin, one) for one in plan.definitions), TOPICS_PER_BATCH
         )
@@ -188,7 +189,7 @@ def _has_thorough_check(change: DeleteTopic) -> bool:
     return not change.skips_prompt and change.backup_directory is None
 
 
-async def _known_ranges(admin: AdminClient, topic: TopicDescription, timeout_s: float) -> _Ranges:
+async def _known_ranges(admin: BrokerAdmin, topic: TopicDescription, timeout_s: float) -> _Ranges:
     """Return the offsets that can be read. This outlasts one request, so that a hung leader hides only its own."""
     return unknown_to_none(await best_effort(fetch_offset_ranges(admin, topic), within_s=2 * timeout_s)) or {}
 
@@ -215,7 +216,7 @@ async def _expecting_no_writes(
         impact = replace(impact, is_written=may_grow)
     looks_idle = not (may_grow or impact.offsets is None)
 
-    async def read(admin: AdminClient) -> _Ranges:
+    async def read(admin: BrokerAdmin) -> _Ranges:
         # A leader that is cut off still reports its old end offsets, and may be the first to respond.
         is_thorough = bool(seen) and not may_grow and _has_thorough_check(change)
         now = await topic_to_delete(admin, change, is_thorough=is_thorough)
@@ -240,7 +241,7 @@ async def _expecting_no_writes(
     return replace(draft, impact=impact, preconditions=(records, *draft.preconditions))
 
 
-async def _current_definition(admin: AdminClient, planned: TopicDefinition) -> TopicDefinition:
+async def _current_definition(admin: BrokerAdmin, planned: TopicDefinition) -> TopicDefinition:
     """Read a definition again, and keep the planned parts that cannot be read."""
     topic = await best_effort(require_topic(admin, planned.name, planned.topic_id))
     if topic is UNKNOWN:
@@ -388,7 +389,7 @@ def _build_evidence(
     )
 
 
-async def _request_error(admin: AdminClient, change: DeleteTopic, result: ChangeResult) -> RequestError:
+async def _request_error(admin: BrokerAdmin, change: DeleteTopic, result: ChangeResult) -> RequestError:
     """Convert a failed DeleteTopics result into a RequestError, distinguishing a recreated topic from a missing one."""
     if result.code == ErrorCode.UNKNOWN_TOPIC_ID:
         other = unknown_to_none(await best_effort(admin.topic(change.name)))

@@ -12,10 +12,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.delete_topic import (
     DeleteTopicOperation,
@@ -139,7 +139,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             ),
         )
 
-    async def refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+    async def refreshed(self, admin: BrokerAdmin, plan: ChangePlan) -> ChangePlan:
         return await _SINGLE_OPERATION.refreshed(admin, plan)
 
     def parameters(self, plan: ChangePlan, change: DeleteTopics) -> Mapping[str, object]:

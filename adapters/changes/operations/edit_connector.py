@@ -6,7 +6,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import Any, Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, DocumentedChange
 from ktui.adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
 from ktui.adapters.changes.connectors.connector_operation import (
@@ -16,6 +15,7 @@ from ktui.adapters.changes.connectors.connector_operation import (
 )
 from ktui.adapters.changes.connectors.running_operation import RunningOperation
 from ktui.adapters.changes.evidence import Proof
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.preconditions import Preconditions, unchanged
@@ -122,7 +122,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         return "; ".join(steps) + "."
 
     def preconditions(self, change: EditConnector) -> Preconditions:
-        async def read(_: AdminClient) -> ConfigSecrets:
+        async def read(_: BrokerAdmin) -> ConfigSecrets:
             return (await change.worker.configuration(change.connector)).values
 
         yield from super().preconditions(change)

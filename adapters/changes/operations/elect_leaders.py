@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -15,7 +14,8 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION, BrokerAdmin
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -163,7 +163,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
 
 
 async def describe_partitions(
-    admin: AdminClient, partitions: PartitionsToElect
+    admin: BrokerAdmin, partitions: PartitionsToElect
 ) -> dict[tuple[str, int], Partition]:
     """Return the current metadata of the given partitions. Raises RequestError if any of them does not exist."""
     topics = await admin.describe_topics(tuple(partitions))

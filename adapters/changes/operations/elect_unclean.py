@@ -7,7 +7,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
@@ -25,7 +24,8 @@ from ktui.adapters.changes.elections.survey import (
     with_last_epochs,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION, BrokerAdmin
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import MAX_ELECTION_PARTITIONS, partition_args
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
@@ -139,7 +139,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
         return {"partitions": forecast_documents(change)}
 
     def preconditions(self, change: ElectUnclean) -> Preconditions:
-        async def read(admin: AdminClient) -> dict[int, OfflinePartition]:
+        async def read(admin: BrokerAdmin) -> dict[int, OfflinePartition]:
             topic = await require_topic(admin, change.topic, change.topic_id)
             return {
                 one.index: one for one in await survey_offline_partitions(admin, topic, change.partitions)
@@ -237,7 +237,7 @@ def _require_predictable(topic: str, offline: Sequence[OfflinePartition]) -> Non
             raise kafka_error(ErrorCode.LEADER_NOT_AVAILABLE, text)
 
 
-async def _read_leaders(admin: AdminClient, change: ElectUnclean, indexes: Collection[int]) -> dict[int, int]:
+async def _read_leaders(admin: BrokerAdmin, change: ElectUnclean, indexes: Collection[int]) -> dict[int, int]:
     """Return the leaders of those partitions that are known to have one, by index."""
     topic = unknown_to_none(await best_effort(require_topic(admin, change.topic, change.topic_id)))
     wanted = frozenset(indexes)
@@ -246,7 +246,7 @@ async def _read_leaders(admin: AdminClient, change: ElectUnclean, indexes: Colle
 
 
 async def _actual_results(
-    admin: AdminClient, change: ElectUnclean, leaders: Mapping[int, int]
+    admin: BrokerAdmin, change: ElectUnclean, leaders: Mapping[int, int]
 ) -> list[ElectionForecast]:
     """Return the forecasts, corrected for the leaders that were elected.
 

@@ -17,7 +17,6 @@ from datetime import timedelta
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
@@ -26,6 +25,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, with_outcome
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -144,7 +144,7 @@ class FenceProducerOperation(Operation[FenceProducer]):
         }
 
     def preconditions(self, change: FenceProducer) -> Preconditions:
-        async def read(admin: AdminClient) -> Transaction:
+        async def read(admin: BrokerAdmin) -> Transaction:
             return (await _find_transaction(admin, change, [change.coordinator]))[1]
 
         yield Precondition("transaction", _planned(change), read, partial(self._check_transaction, change))
@@ -308,7 +308,7 @@ def _topics(transaction: Transaction) -> set[str]:
 
 
 async def _find_transaction(
-    admin: AdminClient, change: FenceProducer, brokers: Collection[int]
+    admin: BrokerAdmin, change: FenceProducer, brokers: Collection[int]
 ) -> tuple[int, Transaction]:
     """Return the broker among these that coordinates the ID, and its state. Raises AdapterError if there is none."""
     name = change.transactional_id

@@ -10,7 +10,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
@@ -21,7 +20,8 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION, BrokerAdmin
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.refusals import refusal_error
@@ -150,7 +150,7 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
         return {"release_version": change.release_version, "features": features}
 
     def preconditions(self, change: FinalizeUpgrade) -> Preconditions:
-        async def read(admin: AdminClient) -> Sequence[str]:
+        async def read(admin: BrokerAdmin) -> Sequence[str]:
             facts = await NodeReader(admin.client, admin.controller_client).read()
             blockers, _ = _objections(facts, change, lambda arguments: suggest(*arguments))
             # Before Kafka 4.0, a broker that goes down simply disappears from the list.
@@ -244,7 +244,7 @@ def _features_command(action: str, levels: Mapping[str, int]) -> tuple[str, ...]
 
 
 async def _send(
-    admin: AdminClient, change: FinalizeUpgrade, timeout_s: float, *, validate_only: bool
+    admin: BrokerAdmin, change: FinalizeUpgrade, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
     levels = {update.feature: update.after for update in change.updates}
     send = partial(

@@ -10,7 +10,6 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient, TopicWriter
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
@@ -21,6 +20,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.harms import AskAboutHarms, Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.key_placement import AUTO, KeyPlacement, sample_key_placement
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import (
@@ -61,6 +61,7 @@ from ktui.adapters.parsing.fields import (
 )
 from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, PARTITIONERS
+from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import (
     NewRecord,
@@ -199,7 +200,7 @@ class Produce(Change):
     """The partitions of the topic's keys, if planning sampled them."""
     ignores_tiered_storage: bool = False
     """Whether the topic may be the index of tiered storage."""
-    writer: Awaitable[TopicWriter] | None = field(compare=False, default=None, kw_only=True)
+    writer: Awaitable[BufferedWriter] | None = field(compare=False, default=None, kw_only=True)
     """The writer, if `starting_writer` has requested its producer ID ahead of time."""
     typed_key: bytes | None = field(compare=False, default=None, kw_only=True, repr=False)
     """The key of every record, if the user typed it and no schema encodes it."""
@@ -330,7 +331,7 @@ class ProduceOperation(Operation[Produce]):
 
 
 @contextmanager
-def starting_writer(admin: AdminClient, plan: ChangePlan) -> Iterator[ChangePlan]:
+def starting_writer(admin: BrokerAdmin, plan: ChangePlan) -> Iterator[ChangePlan]:
     """Yield the plan to apply, whose producer ID shares a round trip with the final checks on a distant cluster.
 
     An ID that is never used leaves nothing behind. Even so, none is requested for a plan that a guard refuses.
@@ -338,7 +339,7 @@ def starting_writer(admin: AdminClient, plan: ChangePlan) -> Iterator[ChangePlan
     change = plan.change
     assert isinstance(change, Produce)
 
-    async def start() -> TopicWriter:
+    async def start() -> BufferedWriter:
         writer = await _create_writer(admin, change)
         await writer.start()
         return writer
@@ -350,7 +351,7 @@ def starting_writer(admin: AdminClient, plan: ChangePlan) -> Iterator[ChangePlan
         yield replace(plan, change=replace(change, writer=started))
 
 
-async def _create_writer(admin: AdminClient, change: Produce) -> TopicWriter:
+async def _create_writer(admin: BrokerAdmin, change: Produce) -> BufferedWriter:
     assert change.seen is not None
     limits = {
         name: int(text)
@@ -361,13 +362,13 @@ async def _create_writer(admin: AdminClient, change: Produce) -> TopicWriter:
     return await admin.writer(topic, limits.get("segment.bytes"))
 
 
-async def _read_configs(admin: AdminClient, topic: str) -> dict[str, str]:
+async def _read_configs(admin: BrokerAdmin, topic: str) -> dict[str, str]:
     """Return the topic's effective configs, or none if they cannot be read."""
     configs = await best_effort(admin.client.topic_configs(topic))
     return {} if configs is UNKNOWN else {name: config.value or "" for name, config in configs.items()}
 
 
-async def _detect_partitioner(admin: AdminClient, change: Produce, timeout_s: float) -> KeyPlacement:
+async def _detect_partitioner(admin: BrokerAdmin, change: Produce, timeout_s: float) -> KeyPlacement:
     """Sample the topic's keys. Raises ConfigError if `--partitioner auto` finds no partitioner."""
     assert change.seen is not None
     is_compacted = topic_settings(change.configs).is_compacted
@@ -389,7 +390,7 @@ def _previewed_harms(placement: KeyPlacement | None) -> tuple[HarmCheck, ...]:
         return ()
     harms = (_with_placement_advice(placement.misplacement()),)
 
-    async def measure(_: AdminClient) -> tuple[Harm, ...]:
+    async def measure(_: BrokerAdmin) -> tuple[Harm, ...]:
         return harms
 
     return (HarmCheck(harms, measure),)
@@ -433,7 +434,7 @@ class _RecordChecks:
         """False once no further key needs `_check_key`."""
         self._checks_format = not change.key_warning
 
-    async def write(self, records: NewRecords, writer: TopicWriter) -> None:
+    async def write(self, records: NewRecords, writer: BufferedWriter) -> None:
         """Pass the records to the writer. At the first that fails a check, pass those before it, and raise."""
         passed = 0
         try:
@@ -445,7 +446,7 @@ class _RecordChecks:
             raise
         await self._put(records, writer)
 
-    async def _put(self, records: NewRecords, writer: TopicWriter) -> None:
+    async def _put(self, records: NewRecords, writer: BufferedWriter) -> None:
         await writer.put(records, self._preparer.partitions_for(records))
 
     def _has_suspects(self, records: NewRecords) -> bool:
@@ -502,7 +503,7 @@ def _expiry_harm(change: Produce, record: NewRecord) -> Harm:
 
 
 async def _write_records(
-    context: ApplyContext, change: Produce, writer: TopicWriter, limit: SizeLimit
+    context: ApplyContext, change: Produce, writer: BufferedWriter, limit: SizeLimit
 ) -> None:
     """Write all the records and flush the writer.
 
@@ -570,7 +571,7 @@ def _written_count_text(tally: ProduceProgress) -> str:
     return f"Wrote {counted(tally.records, 'record')}"
 
 
-async def _require_topic(admin: AdminClient, change: Produce) -> TopicDescription:
+async def _require_topic(admin: BrokerAdmin, change: Produce) -> TopicDescription:
     """Return the metadata of the target topic. Raises RequestError if it does not exist."""
     topic = await admin.topic(change.topic)
     if topic is None:

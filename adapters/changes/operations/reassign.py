@@ -13,7 +13,6 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -25,6 +24,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
@@ -242,7 +242,7 @@ class ReassignOperation(Operation[Reassign]):
         rates = await ExistingRates.read(context.admin, brokers)
         change = await _with_files(context, replace(change, before=current, earlier_rates=rates), original)
 
-        async def check_min_isr(admin: AdminClient) -> Findings:
+        async def check_min_isr(admin: BrokerAdmin) -> Findings:
             found = await check_fewer_replicas(replace(context, admin=admin), original, change.moves)
             return (found[0], ()) if change.ignores_min_isr else found
 
@@ -369,7 +369,7 @@ class ReassignOperation(Operation[Reassign]):
 
 
 async def _find_harms(
-    admin: AdminClient, change: Reassign, disks: Mapping[int, LogDirs], offline: Collection[TopicPartition]
+    admin: BrokerAdmin, change: Reassign, disks: Mapping[int, LogDirs], offline: Collection[TopicPartition]
 ) -> tuple[Harm, ...]:
     assert change.before is not None
     assert change.earlier_rates is not None
@@ -379,7 +379,7 @@ async def _find_harms(
     return harms
 
 
-async def _measure_harms(admin: AdminClient, change: Reassign, up: Collection[int]) -> tuple[Harm, ...]:
+async def _measure_harms(admin: BrokerAdmin, change: Reassign, up: Collection[int]) -> tuple[Harm, ...]:
     assert change.before is not None
     disks = await read_copy_disks(admin, change.before, change.moves, up) if change.throttle is None else {}
     return await _find_harms(admin, change, disks, await read_offline(admin, change.moves))

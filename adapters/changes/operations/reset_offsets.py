@@ -7,7 +7,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.groups import share_groups
@@ -38,6 +37,7 @@ from ktui.adapters.changes.groups.reset_change import (
 )
 from ktui.adapters.changes.groups.reset_harms import consumer_check, past_end_check
 from ktui.adapters.changes.groups.streams_state import streams_state_warnings
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.offsets_at_time import require_offsets_at_time
 from ktui.adapters.changes.operation import PlanContext
@@ -192,7 +192,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     def changes_nothing(self, change: ResetOffsets) -> bool:
         return not change.moves
 
-    async def refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+    async def refreshed(self, admin: BrokerAdmin, plan: ChangePlan) -> ChangePlan:
         """Follow the log start offsets in a reset to earliest, because retention keeps moving them."""
         change = plan.change
         assert isinstance(change, ResetOffsets)
@@ -220,7 +220,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             ],
         }
 
-    async def resolve_scope(self, admin: AdminClient, change: ResetOffsets) -> ResetOffsets:
+    async def resolve_scope(self, admin: BrokerAdmin, change: ResetOffsets) -> ResetOffsets:
         """Return the change with its topics filled in from the group's committed offsets, if none were named."""
         if change.only:
             return change
@@ -248,7 +248,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         send = alter_share_offsets if change.is_share_group else commit_offsets
         return await send(link, change.group, _new_offsets(change))
 
-    async def has_taken_effect(self, admin: AdminClient, change: ResetOffsets) -> bool:
+    async def has_taken_effect(self, admin: BrokerAdmin, change: ResetOffsets) -> bool:
         """Return whether the group's committed offsets match the planned ones."""
         if change.is_share_group:
             return await _has_share_group_moved(admin, change)
@@ -291,7 +291,7 @@ def _with_moves(
     return replace(change, moves=moves, stays=dict(sorted(stays.items())), topic_ids=ids)
 
 
-async def _reject_recreated_topics(admin: AdminClient, planned_ids: Mapping[str, bytes | None]) -> None:
+async def _reject_recreated_topics(admin: BrokerAdmin, planned_ids: Mapping[str, bytes | None]) -> None:
     """Raise RequestError if the planned offsets would apply to the records of another topic."""
     if names := [name for name, topic_id in planned_ids.items() if topic_id is not None]:
         for name, topic in (await admin.describe_topics(names)).items():
@@ -300,7 +300,7 @@ async def _reject_recreated_topics(admin: AdminClient, planned_ids: Mapping[str,
 
 
 async def _read_clients(
-    admin: AdminClient, state: CurrentGroup, topics: Collection[str]
+    admin: BrokerAdmin, state: CurrentGroup, topics: Collection[str]
 ) -> tuple[Committers, Sequence[str]]:
     """Return the clients that may undo the reset, and warnings about kept state. A share group has neither."""
     if share_groups.is_share_group(state):
@@ -308,7 +308,7 @@ async def _read_clients(
     return await gather_pair(read_committers(admin, state, topics), streams_state_warnings(admin, state))
 
 
-async def _has_share_group_moved(admin: AdminClient, change: ResetOffsets) -> bool:
+async def _has_share_group_moved(admin: BrokerAdmin, change: ResetOffsets) -> bool:
     """Return whether a share group is at the planned offsets. That proves nothing if it already was before."""
     planned = _new_offsets(change)
     offsets = await share_groups.current_offsets(admin, await require_group(admin, change.group), planned)
@@ -319,7 +319,7 @@ def _targets_in_range(change: ResetOffsets) -> Precondition[Mapping[TopicPartiti
     """Require that no target is deleted, because auto.offset.reset could then skip the whole partition."""
     targets = _new_offsets(change)
 
-    async def read(admin: AdminClient) -> Mapping[TopicPartition, int]:
+    async def read(admin: BrokerAdmin) -> Mapping[TopicPartition, int]:
         return known_values(await admin.client.list_offsets(list(targets), OffsetSpec.EARLIEST))
 
     def check(starts: Mapping[TopicPartition, int]) -> None:
@@ -330,7 +330,7 @@ def _targets_in_range(change: ResetOffsets) -> Precondition[Mapping[TopicPartiti
 
 
 async def _describe_topics(
-    admin: AdminClient, change: ResetOffsets, known: Sequence[TopicPartition]
+    admin: BrokerAdmin, change: ResetOffsets, known: Sequence[TopicPartition]
 ) -> dict[str, TopicDescription]:
     """Return the metadata of the topics to reset.
 
@@ -376,7 +376,7 @@ class _TargetOffsets:
 
 
 async def _compute_target_offsets(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     change: ResetOffsets,
     keys: Sequence[TopicPartition],
     topics: Mapping[str, TopicDescription],
@@ -481,7 +481,7 @@ def _undo_text(change: ResetOffsets, state: CurrentGroup) -> str:
 
 
 async def _current_offsets(
-    admin: AdminClient, change: ResetOffsets, state: CurrentGroup, ends: Mapping[TopicPartition, int]
+    admin: BrokerAdmin, change: ResetOffsets, state: CurrentGroup, ends: Mapping[TopicPartition, int]
 ) -> tuple[Mapping[TopicPartition, int], list[str]]:
     """Return the offsets that the reset starts from, and the warnings about them."""
     if not change.is_share_group:
@@ -521,7 +521,7 @@ def _plan_lines(
         yield f"{counted(partition_count - len(moves), 'partition')} already at the target offset"
 
 
-async def _describe_group(admin: AdminClient, change: ResetOffsets) -> CurrentGroup:
+async def _describe_group(admin: BrokerAdmin, change: ResetOffsets) -> CurrentGroup:
     """Return the group's current state. A group that does not exist yet is allowed if the change names topics."""
     if change.only:
         return await fetch_group_or_new(admin, change.group)

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     ChangeSubject,
@@ -19,6 +18,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
@@ -127,7 +127,7 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         from ktui.adapters.backups.file_reader import file_stamp
         from ktui.adapters.changes.restores.target import require_inactive_group
 
-        async def require_same_file(_: AdminClient) -> None:
+        async def require_same_file(_: BrokerAdmin) -> None:
             if file_stamp(change.file) != stamp:
                 text = f"{change.file} has changed since it was verified. Nothing was restored."
                 raise GuardError(GuardName.OUTDATED, text)

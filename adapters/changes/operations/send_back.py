@@ -10,7 +10,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     ChangeSubject,
@@ -34,6 +33,7 @@ from ktui.adapters.changes.dlq.sender import RESUME_HINT, DeadLetterSender
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.groups.readers import read_consumers
 from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
@@ -300,7 +300,7 @@ class SendBackOperation(Operation[SendBack]):
         return _build_evidence(change, sender)
 
 
-async def _may_use_transactions(admin: AdminClient, change: SendBack) -> bool:
+async def _may_use_transactions(admin: BrokerAdmin, change: SendBack) -> bool:
     """Return whether the transactional ID can be used, without fencing another run that is using it."""
     probe = partial(may_write_to, transactional_id=change.transactional_id)
     try:

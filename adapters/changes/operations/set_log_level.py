@@ -9,7 +9,6 @@ from difflib import get_close_matches
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -19,6 +18,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.loggers import (
     INHERIT,
     LEVELS,
@@ -219,7 +219,7 @@ def _check_current_level(levels: Mapping[str, str], change: SetLogLevel) -> None
         raise NothingToDoError(f"Nothing to do: {subject} is already at {current}.")
 
 
-async def _has_level(admin: AdminClient, change: SetLogLevel) -> bool:
+async def _has_level(admin: BrokerAdmin, change: SetLogLevel) -> bool:
     """Return whether the broker reports the requested level."""
     levels = await read_loggers(admin, change.broker)
     if change.level != INHERIT:

@@ -9,8 +9,8 @@ from typing import Final
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.quota_limits import BY_KEY, limits_text, quota_display_name
 from ktui.adapters.acls.quota_precedence import ADDRESS, USER, Entity, is_default_entity, overriding_quotas
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.quotas.kafka_command import kafka_quota_command
@@ -86,7 +86,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
     def describe_limits(self, change: SetQuota) -> str:
         return limits_text(change.limits)
 
-    async def limits(self, admin: AdminClient, change: SetQuota) -> Limits:
+    async def limits(self, admin: BrokerAdmin, change: SetQuota) -> Limits:
         """Return the requested quota values."""
         return change.limits
 

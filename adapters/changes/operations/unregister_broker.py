@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
@@ -20,6 +19,7 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.elections.config_effects import read_candidates, read_degraded
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -101,7 +101,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
     def preconditions(self, change: UnregisterBroker) -> Preconditions:
         yield Precondition("stopped broker", None, partial(self._require_stopped, change=change))
 
-    async def _require_stopped(self, admin: AdminClient, change: UnregisterBroker) -> None:
+    async def _require_stopped(self, admin: BrokerAdmin, change: UnregisterBroker) -> None:
         """Raise RequestError if the cluster uses ZooKeeper, or the broker is up or known not to be registered."""
         identity = await admin.identity()
         prefix = f"Broker {change.broker} was not unregistered"
@@ -142,7 +142,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         )
 
 
-async def _is_registered(admin: AdminClient, broker: int) -> bool | None:
+async def _is_registered(admin: BrokerAdmin, broker: int) -> bool | None:
     """Return whether the broker is registered, or None before Kafka 4.0, which does not report fenced brokers."""
     described = await admin.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster)
     if not described.reports_fenced:
@@ -161,14 +161,14 @@ def _offline_partitions(broker: int, topics: TopicMap) -> dict[TopicPartition, P
     }
 
 
-async def _measure_harms(admin: AdminClient, broker: int) -> tuple[Harm, ...]:
+async def _measure_harms(admin: BrokerAdmin, broker: int) -> tuple[Harm, ...]:
     degraded = unknown_to_none(await best_effort(read_degraded(admin, ConfigOwner.all_brokers()))) or {}
     offline = {key: row for key, row in degraded.items() if row.leader < 0 and broker in row.replicas}
     return await _eligibility_harms(admin, broker, offline)
 
 
 async def _eligibility_harms(
-    admin: AdminClient, broker: int, offline: Mapping[TopicPartition, Partition]
+    admin: BrokerAdmin, broker: int, offline: Mapping[TopicPartition, Partition]
 ) -> tuple[Harm, ...]:
     """Return a harm if the broker is the last eligible leader replica (ELR) of one of these partitions.
 

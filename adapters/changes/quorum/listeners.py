@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
@@ -39,7 +39,7 @@ def format_listeners(listeners: Iterable[Listener]) -> list[str]:
 
 
 async def look_up_listeners(
-    admin: AdminClient, node: int, leader_listeners: Mapping[str, Address], *, is_broker: bool
+    admin: BrokerAdmin, node: int, leader_listeners: Mapping[str, Address], *, is_broker: bool
 ) -> dict[str, Address] | None:
     """Return a controller's listeners, an empty dict if the node is no controller, or None if that is unknown."""
     if is_broker and (configured := await _configured_listeners(admin, node, leader_listeners)) is not None:
@@ -48,7 +48,7 @@ async def look_up_listeners(
 
 
 async def _configured_listeners(
-    admin: AdminClient, broker: int, names: Iterable[str]
+    admin: BrokerAdmin, broker: int, names: Iterable[str]
 ) -> dict[str, Address] | None:
     """Read the controller listeners of a combined node from its configs. This requires DescribeConfigs on Cluster."""
     describe = partial(describe_broker_configs, broker_id=broker, keys=(ROLES, *_CONFIGS))
@@ -63,7 +63,7 @@ async def _configured_listeners(
 
 
 async def _registered_listeners(
-    admin: AdminClient, node: int, leader_listeners: Mapping[str, Address]
+    admin: BrokerAdmin, node: int, leader_listeners: Mapping[str, Address]
 ) -> dict[str, Address] | None:
     """Read a controller's registration from the leader, which reports only the listener that it is queried on."""
     request = partial(admin.controller_client.on_broker, ApiKey.DESCRIBE_CLUSTER, send=controllers_by_id)

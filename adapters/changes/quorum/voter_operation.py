@@ -7,10 +7,10 @@ from abc import abstractmethod
 from collections.abc import Awaitable, Mapping
 from typing import ClassVar, Final, TypeVar
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
@@ -84,7 +84,7 @@ class VoterOperation(Operation[V]):
         return {"directory_id": change.directory_id, "listeners": listeners, "voters_before": voters}
 
     def preconditions(self, change: V) -> Preconditions:
-        async def read(admin: AdminClient) -> QuorumState:
+        async def read(admin: BrokerAdmin) -> QuorumState:
             return await confirm_live_voters(admin, await read_quorum(admin))
 
         def check(state: QuorumState) -> Findings:
@@ -157,7 +157,7 @@ class _VoterProgress:
     next leader can discard them.
     """
 
-    def __init__(self, admin: AdminClient, change: VoterChange, leaves_voter: bool) -> None:
+    def __init__(self, admin: BrokerAdmin, change: VoterChange, leaves_voter: bool) -> None:
         self._admin = admin
         self._change = change
         self._leaves_voter = leaves_voter

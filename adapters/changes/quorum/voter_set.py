@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
 from ktui.adapters.cluster.model import ClusterSnapshot, Quorum
@@ -50,12 +50,12 @@ class QuorumState:
     voter_set: VoterSet
 
 
-async def read_quorum(admin: AdminClient) -> QuorumResponse:
+async def read_quorum(admin: BrokerAdmin) -> QuorumResponse:
     """Describe the quorum through any broker. Raises AdapterError."""
     return await admin.client.on_any_broker(ApiKey.DESCRIBE_QUORUM, describe_quorum)
 
 
-async def confirm_live_voters(admin: AdminClient, response: QuorumResponse) -> QuorumState:
+async def confirm_live_voters(admin: BrokerAdmin, response: QuorumResponse) -> QuorumState:
     """Return the quorum's state, in which only the voters that have fetched since `response` count as live.
 
     A voter that has just died still looks caught up, and relying on it could cost the quorum its majority.

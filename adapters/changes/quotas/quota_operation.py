@@ -20,9 +20,9 @@ from ktui.adapters.acls.quota_precedence import (
     is_default_entity,
 )
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.preconditions import Preconditions, unchanged
@@ -74,17 +74,17 @@ class QuotaOperation(Operation[Q]):
         """Return the changed quotas as text for the success message."""
 
     @abstractmethod
-    async def limits(self, admin: AdminClient, change: Q) -> Limits:
+    async def limits(self, admin: BrokerAdmin, change: Q) -> Limits:
         """Return the quota values to send, even for a change that has not been planned."""
 
     def preconditions(self, change: Q) -> Preconditions:
-        async def read(admin: AdminClient) -> Limits:
+        async def read(admin: BrokerAdmin) -> Limits:
             return limits_for_entity(await fetch_all_quotas(admin), change.entity)
 
         if change.before is not None:
             yield unchanged("quotas", change.before, read, self.not_done_text(change))
 
-    async def validate(self, admin: AdminClient, change: Q, timeout_s: float) -> ChangeResult:
+    async def validate(self, admin: BrokerAdmin, change: Q, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""
         limits = await self.limits(admin, change)
         result = await _send_request(admin, change.entity, limits, timeout_s, validate_only=True)
@@ -116,7 +116,7 @@ class QuotaOperation(Operation[Q]):
         return refusal_error(result, self.not_done_text(change), needs="AlterConfigs on Cluster")
 
 
-async def fetch_all_quotas(admin: AdminClient) -> tuple[Quota, ...]:
+async def fetch_all_quotas(admin: BrokerAdmin) -> tuple[Quota, ...]:
     """Return all client quotas of the cluster. Raises AuthorizationError without DescribeConfigs on the cluster."""
     return await admin.client.on_any_broker(ApiKey.DESCRIBE_CLIENT_QUOTAS, describe_quotas)
 
@@ -126,14 +126,14 @@ def limits_for_entity(quotas: Sequence[Quota], entity: Entity) -> Mapping[str, f
     return next((quota.limits for quota in quotas if quota.entity == entity), {})
 
 
-async def _read_changed_limits(admin: AdminClient, change: QuotaChange) -> Limits:
+async def _read_changed_limits(admin: BrokerAdmin, change: QuotaChange) -> Limits:
     """Read the current value of each quota in the change, with None for those that are not set."""
     current = limits_for_entity(await fetch_all_quotas(admin), change.entity)
     return {key: current.get(key) for key in change.limits}
 
 
 async def _send_request(
-    admin: AdminClient, entity: Entity, limits: Limits, timeout_s: float, *, validate_only: bool
+    admin: BrokerAdmin, entity: Entity, limits: Limits, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
     """Send AlterClientQuotas to the controller and return its result."""
     send = partial(alter_quota, entity=entity, limits=limits, validate_only=validate_only)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS, ThrottleConfigs
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
@@ -25,7 +25,7 @@ class BrokerRates(NamedTuple):
     effective: ThrottleConfigs
 
 
-async def read_rates(admin: AdminClient, broker: int) -> BrokerRates:
+async def read_rates(admin: BrokerAdmin, broker: int) -> BrokerRates:
     """Read the throttle rates of a broker."""
     values = await read_configs(admin, ConfigOwner.broker(broker))
 
@@ -56,7 +56,7 @@ class ExistingRates:
     unread: tuple[int, ...]
 
     @staticmethod
-    async def read(admin: AdminClient, brokers: Collection[int]) -> ExistingRates:
+    async def read(admin: BrokerAdmin, brokers: Collection[int]) -> ExistingRates:
         """Read the rates of these brokers, noting those that cannot be read."""
         ids = sorted(brokers)
         results = await best_effort_each(lambda broker: read_rates(admin, broker), ids)

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle
@@ -70,7 +70,7 @@ async def _list_with_retries(context: ApplyContext) -> Mapping[TopicPartition, R
 
 
 async def _find_misplaced(
-    admin: AdminClient, targets: Mapping[TopicPartition, Replicas]
+    admin: BrokerAdmin, targets: Mapping[TopicPartition, Replicas]
 ) -> MisplacedPartitions | Unknown:
     """Return the partitions whose replicas differ from the target, or UNKNOWN if the topics cannot be described."""
     topics = await best_effort(admin.describe_topics(sorted({topic for topic, _ in targets})))

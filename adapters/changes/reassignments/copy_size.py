@@ -7,8 +7,8 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
@@ -21,7 +21,7 @@ Placement = Mapping[TopicPartition, Replicas]
 
 
 async def read_copy_disks(
-    admin: AdminClient, now: Placement, moves: Placement, up: Collection[int]
+    admin: BrokerAdmin, now: Placement, moves: Placement, up: Collection[int]
 ) -> dict[int, LogDirs]:
     """Return the log directories of the brokers that take part in copying a replica, if they respond."""
     copied = copying_moves(now, moves)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.request_errors import PreconditionError, kafka_error
@@ -12,7 +12,7 @@ from ktui.adapters.placement.model import Replicas
 
 
 async def fetch_replicas(
-    admin: AdminClient, keys: Collection[TopicPartition]
+    admin: BrokerAdmin, keys: Collection[TopicPartition]
 ) -> dict[TopicPartition, Replicas]:
     """Fetch the current replicas of the partitions. Raises RequestError if one does not exist."""
     topics = await admin.describe_topics(sorted({topic for topic, _ in keys}))
@@ -24,7 +24,7 @@ async def fetch_replicas(
     return {key: current[key] for key in keys}
 
 
-async def check_replicas_unchanged(admin: AdminClient, planned: Mapping[TopicPartition, Replicas]) -> None:
+async def check_replicas_unchanged(admin: BrokerAdmin, planned: Mapping[TopicPartition, Replicas]) -> None:
     """Raise RequestError if a partition's replicas have changed since the plan was made.
 
     Otherwise, a replica that was added in the meantime would be removed without appearing in the plan.

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.topics.configs import read_topic_values
 from ktui.adapters.changes.topics.warnings import min_isr_warning
@@ -63,7 +63,7 @@ def _warnings(factor: int, min_isr: int | None, is_min_isr_strict: bool | None) 
         yield "with one replica, a broker restart takes a partition offline, and a disk failure loses its records."
 
 
-async def read_min_isrs(admin: AdminClient, topics: Collection[str]) -> dict[str, int]:
+async def read_min_isrs(admin: BrokerAdmin, topics: Collection[str]) -> dict[str, int]:
     """Return the min ISR of each topic whose configs the principal may read."""
     configs = await read_topic_values(admin, topics, (_MIN_ISR,))
     texts = {topic: values.get(_MIN_ISR, "") for topic, values in configs.items()}

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
@@ -32,7 +32,7 @@ class HiddenReplicasWarning:
 
 
 async def check_hidden_replicas(
-    admin: AdminClient, broker: int, is_seen: Callable[[str], bool]
+    admin: BrokerAdmin, broker: int, is_seen: Callable[[str], bool]
 ) -> HiddenReplicasWarning | None:
     """Return a warning if the broker has, or may have, replicas of topics the principal may not describe, else None.
 
@@ -59,7 +59,7 @@ async def check_hidden_replicas(
 
 
 async def _count_hidden_partitions(
-    admin: AdminClient, broker: int, is_seen: Callable[[str], bool]
+    admin: BrokerAdmin, broker: int, is_seen: Callable[[str], bool]
 ) -> dict[str, int]:
     """Return the number of partitions on the broker for each topic that the principal may not describe."""
     log_dirs = await admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)

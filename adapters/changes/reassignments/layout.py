@@ -7,8 +7,8 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from itertools import count
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.evidence import with_message
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.reassignments.partition_selection import RunningReassignments
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.client.connections.codec import ApiKey
@@ -25,7 +25,7 @@ from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, Partition
 from ktui.adapters.placement.notes import name_brokers
 
 
-async def read_layout(admin: AdminClient, snapshot: ClusterSnapshot, timeout_s: float) -> ClusterLayout:
+async def read_layout(admin: BrokerAdmin, snapshot: ClusterSnapshot, timeout_s: float) -> ClusterLayout:
     """Read the log directories of all brokers and the running reassignments, and combine them with the snapshot.
 
     A broker whose sizes cannot be read is named in the layout's notes. Raises AdapterError if the reassignments
@@ -56,7 +56,7 @@ async def read_layout(admin: AdminClient, snapshot: ClusterSnapshot, timeout_s: 
     return await asyncio.to_thread(build_layout, snapshot, reports, running, tuple(notes))
 
 
-async def _read_log_dirs(admin: AdminClient, broker: int, timeout_s: float) -> LogDirs | str:
+async def _read_log_dirs(admin: BrokerAdmin, broker: int, timeout_s: float) -> LogDirs | str:
     """Return a broker's log directories, or the reason why they cannot be read."""
     try:
         async with network_timeout(timeout_s):

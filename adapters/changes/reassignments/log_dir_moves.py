@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 from pathlib import Path
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.reassignments.reassignment_file import read_log_dirs
 from ktui.adapters.client.connections.codec import ApiKey
@@ -13,7 +13,7 @@ from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.common.request_errors import PreconditionError
 
 
-async def require_log_dirs_in_place(admin: AdminClient, file: str, topics: set[str]) -> None:
+async def require_log_dirs_in_place(admin: BrokerAdmin, file: str, topics: set[str]) -> None:
     """Raise PreconditionError unless the replicas of these topics are in the log directories that the file names."""
     for (broker, directory), partitions in read_log_dirs(Path(file)).items():
         if not (wanted := {topic: indexes for topic, indexes in partitions.items() if topic in topics}):

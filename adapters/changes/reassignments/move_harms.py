@@ -6,9 +6,9 @@ from collections import Counter
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import ChangeSubject
 from ktui.adapters.changes.harms import Harm, HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.reassignments.broker_rates import ExistingRates
@@ -33,7 +33,7 @@ def topics_harm_name(subject: ChangeSubject) -> str:
 
 
 async def unthrottled_harms(
-    admin: AdminClient, now: Placement, moves: Placement, disks: Mapping[int, LogDirs], rates: ExistingRates
+    admin: BrokerAdmin, now: Placement, moves: Placement, disks: Mapping[int, LogDirs], rates: ExistingRates
 ) -> tuple[Harm, ...]:
     """Return a harm if moves without a throttle of their own are known to load one broker heavily."""
     copied = copying_moves(now, moves)
@@ -64,7 +64,7 @@ def _heaviest_load(now: Placement, copied: Placement, disks: Mapping[int, LogDir
 
 
 async def _already_throttled(
-    admin: AdminClient, now: Placement, copied: Placement, rates: ExistingRates
+    admin: BrokerAdmin, now: Placement, copied: Placement, rates: ExistingRates
 ) -> set[TopicPartition]:
     """Return the partitions that a standing throttle covers: rates on their brokers, and `*` on their topic."""
     lists = await read_topic_values(admin, {topic for topic, _ in copied}, _REPLICA_LISTS)
@@ -76,7 +76,7 @@ async def _already_throttled(
 
 
 async def empty_leader_harms(
-    admin: AdminClient, now: Placement, moves: Placement, offline: Collection[TopicPartition]
+    admin: BrokerAdmin, now: Placement, moves: Placement, offline: Collection[TopicPartition]
 ) -> tuple[Harm, ...]:
     """Return a harm for each topic whose offline partitions get a new replica that Kafka may elect by itself."""
     exposed = sorted(copying_moves(now, moves).keys() & offline)
@@ -94,7 +94,7 @@ async def empty_leader_harms(
     )
 
 
-async def read_offline(admin: AdminClient, moves: Placement) -> list[TopicPartition]:
+async def read_offline(admin: BrokerAdmin, moves: Placement) -> list[TopicPartition]:
     """Return the partitions of the moved topics that are known to have no leader."""
     reading = admin.describe_topics(sorted({topic for topic, _ in moves}))
     topics = unknown_to_none(await best_effort(reading)) or {}
@@ -117,7 +117,7 @@ def weakened_partitions(
 
 
 async def stopped_write_harms(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     partitions: Mapping[TopicPartition, Partition],
     moves: Mapping[TopicPartition, Reassignment],
     *,

@@ -6,7 +6,7 @@ import time
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.reassignments.broker_rates import (
     CHANGED_BY_OTHERS,
@@ -61,7 +61,7 @@ class ReassignmentThrottle:
 
     def __init__(
         self,
-        admin: AdminClient,
+        admin: BrokerAdmin,
         now: Mapping[TopicPartition, Replicas],
         moves: Mapping[TopicPartition, Replicas],
         timeout_s: float,
@@ -196,7 +196,7 @@ def involved_brokers(moves: Iterable[Reassignment]) -> frozenset[int]:
 
 
 async def brokers_of_throttled_moves(
-    admin: AdminClient, running: Mapping[TopicPartition, Reassignment]
+    admin: BrokerAdmin, running: Mapping[TopicPartition, Reassignment]
 ) -> frozenset[int]:
     """Return the brokers of the reassignments whose partitions are listed individually as throttled replicas.
 

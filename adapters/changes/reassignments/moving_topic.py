@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.client.requests.reassignments import Reassignment
@@ -12,7 +12,7 @@ from ktui.adapters.client.types import TopicDescription
 
 
 async def read_reassignments(
-    admin: AdminClient, topic: TopicDescription, timeout_s: float
+    admin: BrokerAdmin, topic: TopicDescription, timeout_s: float
 ) -> dict[int, Reassignment] | Unknown:
     """Return the topic's reassignments by partition. None lasts once all replicas are in sync."""
     if all(len(row.isr) == len(row.replicas) for row in topic.partitions):

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Mapping
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.evidence import with_message
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
@@ -41,7 +41,7 @@ class ReassignmentProgress:
         return 1.0 if self.total_bytes <= 0 else min(1.0, self.copied_bytes / self.total_bytes)
 
 
-async def fetch_reassignments(admin: AdminClient, timeout_s: float) -> dict[TopicPartition, Reassignment]:
+async def fetch_reassignments(admin: BrokerAdmin, timeout_s: float) -> dict[TopicPartition, Reassignment]:
     """Fetch the running reassignments by partition. Raises AuthorizationError without Describe on Cluster."""
     try:
         response = await admin.client.on_controller(
@@ -53,7 +53,7 @@ async def fetch_reassignments(admin: AdminClient, timeout_s: float) -> dict[Topi
 
 
 async def fetch_reassignment_progress(
-    admin: AdminClient, timeout_s: float
+    admin: BrokerAdmin, timeout_s: float
 ) -> tuple[ReassignmentProgress, ...]:
     """Return the progress of all running reassignments, sorted by partition."""
     running = await fetch_reassignments(admin, timeout_s)
@@ -74,7 +74,7 @@ async def fetch_reassignment_progress(
 _Sizes = Mapping[int, Mapping[str, Mapping[int, int]] | None]
 
 
-async def _fetch_replica_sizes(admin: AdminClient, brokers: Collection[int]) -> _Sizes:
+async def _fetch_replica_sizes(admin: BrokerAdmin, brokers: Collection[int]) -> _Sizes:
     """Return each broker's replica sizes by topic and partition, or None for a broker whose request fails."""
 
     async def ask(broker: int) -> Mapping[str, Mapping[int, int]] | None:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.reassignments.layout import read_layout
 from ktui.adapters.changes.reassignments.partition_selection import (
     TopicSelection,
@@ -108,7 +108,7 @@ class ReassignmentRequest:
             key: replicas for key, replicas in assignments.items() if not self.topics or key[0] in self.topics
         }
 
-    async def plan(self, admin: AdminClient, snapshot: ClusterSnapshot, timeout_s: float) -> PlacementPlan:
+    async def plan(self, admin: BrokerAdmin, snapshot: ClusterSnapshot, timeout_s: float) -> PlacementPlan:
         """Read the cluster's layout, and plan the change of replication factor or the drain on a thread.
 
         Raises ConfigError if a replica has nowhere to go, and RequestError if a topic does not exist.

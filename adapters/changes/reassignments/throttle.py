@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import field
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.reassignments.throttled_replicas import (
     ALL_REPLICAS,
     has_empty_entry,
@@ -71,7 +71,7 @@ class ThrottleStatus:
 
 
 async def fetch_throttle_status(
-    admin: AdminClient, topics: Iterable[str], known: Collection[int] = ()
+    admin: BrokerAdmin, topics: Iterable[str], known: Collection[int] = ()
 ) -> ThrottleStatus:
     """Find out which brokers, and which of these topics, are throttled. `known` lists the brokers that should be up."""
     up = (await admin.identity()).brokers
@@ -101,7 +101,7 @@ async def fetch_throttle_status(
     )
 
 
-async def fetch_throttle_rates(admin: AdminClient, broker: int) -> ThrottleConfigs:
+async def fetch_throttle_rates(admin: BrokerAdmin, broker: int) -> ThrottleConfigs:
     """Return the throttle rates that are set dynamically on this particular broker."""
     values = await read_configs(admin, ConfigOwner.broker(broker))
     return {
@@ -112,7 +112,7 @@ async def fetch_throttle_rates(admin: AdminClient, broker: int) -> ThrottleConfi
 
 
 async def fetch_throttled_replicas(
-    admin: AdminClient, topics: Sequence[str]
+    admin: BrokerAdmin, topics: Sequence[str]
 ) -> Mapping[str, ThrottleConfigs]:
     """Return the throttled-replica configs by topic, omitting topics that are missing or may not be read."""
     results = await describe_throttled_replicas(admin, topics)
@@ -120,7 +120,7 @@ async def fetch_throttled_replicas(
 
 
 async def describe_throttled_replicas(
-    admin: AdminClient, topics: Sequence[str]
+    admin: BrokerAdmin, topics: Sequence[str]
 ) -> Mapping[str, ThrottleConfigs | RequestError]:
     """Return each topic's throttled-replica configs, or the error that says why they cannot be read."""
     if not topics:
@@ -135,7 +135,7 @@ async def describe_throttled_replicas(
 
 
 async def clear_throttles(
-    admin: AdminClient, brokers: Collection[int], topics: Iterable[str], timeout_s: float
+    admin: BrokerAdmin, brokers: Collection[int], topics: Iterable[str], timeout_s: float
 ) -> dict[ConfigOwner, AdapterError]:
     """Delete the throttle configs of these brokers and topics, and return the errors by resource.
 
@@ -161,7 +161,7 @@ async def clear_throttles(
 
 
 async def alter_throttle_configs(
-    admin: AdminClient, owner: ConfigOwner, values: ThrottleConfigs, timeout_s: float
+    admin: BrokerAdmin, owner: ConfigOwner, values: ThrottleConfigs, timeout_s: float
 ) -> None:
     """Set configs on a broker or topic, deleting those whose value is None. Retries once if the response is lost.
 

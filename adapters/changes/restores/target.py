@@ -7,13 +7,13 @@ import time
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
     fetch_group_or_new,
     reject_active_group,
     reject_share_group,
 )
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.restores.checks import Finding, check_target
 from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
@@ -32,13 +32,13 @@ class TopicState(NamedTuple):
     ranges: list[OffsetRange]
 
 
-async def read_ranges(admin: AdminClient, topic: TopicDescription) -> list[OffsetRange]:
+async def read_ranges(admin: BrokerAdmin, topic: TopicDescription) -> list[OffsetRange]:
     """Return the offsets of every partition, in order. Raises AdapterError if any is unknown."""
     ranges = all_values(await admin.client.offset_ranges(topic.topic_partitions, LeaderMap([topic])))
     return [ranges[key] for key in sorted(ranges)]
 
 
-async def read_topic_state(admin: AdminClient, topic: TopicDescription) -> TopicState:
+async def read_topic_state(admin: BrokerAdmin, topic: TopicDescription) -> TopicState:
     """Read a topic's configs and offsets. Raises AdapterError."""
     described = await read_configs(admin, ConfigOwner.topic(topic.name))
     configs = {key: config.value for key, config in described.items() if config.value is not None}
@@ -72,7 +72,7 @@ async def find_conflicts(change: RestoreTopic, configs: Mapping[str, str]) -> li
     )
 
 
-async def require_inactive_group(admin: AdminClient, name: str) -> CurrentGroup:
+async def require_inactive_group(admin: BrokerAdmin, name: str) -> CurrentGroup:
     """Describe a group, which may be new. Raises RequestError if its offsets cannot be committed."""
     group = await fetch_group_or_new(admin, name)
     prefix = f"Cannot restore group {name}"

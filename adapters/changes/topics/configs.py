@@ -8,8 +8,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import ChangeSubject, SubjectKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -139,7 +139,7 @@ def config_owners_from_field(way: str, value: Any) -> tuple[ConfigOwner, ...]:
 
 
 async def read_configs(
-    admin: AdminClient, owner: ConfigOwner, *, with_documentation: bool = False
+    admin: BrokerAdmin, owner: ConfigOwner, *, with_documentation: bool = False
 ) -> Mapping[str, ConfigValue]:
     """Return the effective configs of a resource, by key.
 
@@ -208,7 +208,7 @@ def mask_secret_config(key: str, value: str, secret_keys: Collection[str]) -> st
 
 
 async def read_topic_values(
-    admin: AdminClient, topics: Collection[str], keys: Sequence[str]
+    admin: BrokerAdmin, topics: Collection[str], keys: Sequence[str]
 ) -> dict[str, dict[str, str]]:
     """Return the effective values of these keys by topic, without those that cannot be read. It never fails."""
     if not topics:

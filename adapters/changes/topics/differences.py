@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import NamedTuple, TypeVar
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
 from ktui.adapters.changes.topics.configs import mask_secret_config
@@ -28,7 +28,7 @@ class Difference(NamedTuple):
 
 
 async def find_differences(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     change: CreateTopic,
     read_moves: Callable[[TopicDescription], Awaitable[Moves]],
     *,

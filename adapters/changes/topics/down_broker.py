@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -17,7 +17,7 @@ from ktui.adapters.common.errors import ConfigError, ConnectError, NoResponseErr
 
 
 async def alter_on_controllers(
-    admin: AdminClient,
+    admin: BrokerAdmin,
     broker: str,
     controllers: Sequence[Address],
     send: Callable[[Link], Awaitable[ChangeResult]],

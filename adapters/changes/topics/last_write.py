@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import NoResponseError
 
 
-async def fetch_last_write(admin: AdminClient, topic: TopicDescription) -> int | None:
+async def fetch_last_write(admin: BrokerAdmin, topic: TopicDescription) -> int | None:
     """Return the topic's newest record timestamp in epoch milliseconds, or None if no leader reports one.
 
     None does not prove that the topic is empty, because leaders do not look into tiered storage. Raises

@@ -8,9 +8,9 @@ from functools import partial
 from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.preconditions import Preconditions, unchanged
@@ -60,7 +60,7 @@ def mechanism_options(mechanisms: Collection[str]) -> tuple[str, ...]:
     return tuple(word for name in mechanisms for word in ("--mechanism", name))
 
 
-async def describe_credentials(admin: AdminClient, user: str) -> Iterations:
+async def describe_credentials(admin: BrokerAdmin, user: str) -> Iterations:
     """Return a user's iteration count for each mechanism, or an empty mapping if the user does not exist.
 
     Raises AuthorizationError without Describe on the cluster.

@@ -10,6 +10,7 @@ from typing import TypeVar
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
@@ -108,6 +109,11 @@ class FakeAdmin:
     """The link that receives the operations' requests."""
     on_change: Callable[[], None] | None = None
     writer_made: FakeWriter = field(default_factory=lambda: FakeWriter())
+
+    confirmed_identity = BrokerAdmin.confirmed_identity
+    listed_group = BrokerAdmin.listed_group
+    find_groups = BrokerAdmin.find_groups
+    _group_directory = BrokerAdmin._group_directory
 
     def __post_init__(self) -> None:
         self.link.offered = self.api_versions

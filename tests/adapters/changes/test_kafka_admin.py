@@ -7,12 +7,11 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters.changes import kafka_admin
+from ktui.adapters.changes import kafka_admin, leader_sizes
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui.adapters.changes.topics import offset_ranges
 from ktui.adapters.client import client
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
@@ -235,7 +234,7 @@ async def test_group_permissions_are_read_from_the_coordinator(
 
     listing = AsyncMock(side_effect=groups_of)
     monkeypatch.setattr(directory, "list_groups", listing)
-    monkeypatch.setattr(kafka_admin, "group_operations", operations)
+    monkeypatch.setattr("ktui.adapters.groups.requests.describe_groups.group_operations", operations)
     monkeypatch.setattr(KafkaClient, "describe_topic", no_topic)
     monkeypatch.setattr(KafkaClient, "avoiding_stale_brokers", lambda _, read: read())
     admin = BrokerAdmin(context.pool)
@@ -330,7 +329,7 @@ async def test_topic_size_is_the_total_size_of_the_leader_replicas(
     async def log_dirs(link: Any) -> LogDirs:
         return LogDirs((), held[link[0]])
 
-    monkeypatch.setattr(offset_ranges, "describe_log_dirs", log_dirs)
+    monkeypatch.setattr(leader_sizes, "describe_log_dirs", log_dirs)
     admin = BrokerAdmin(context.pool)
     assert await admin.bytes_on_disk(topic_with_leaders(1, 2)) == 15
     assert await admin.bytes_on_disk(topic_with_leaders(2, 2)) is None

@@ -2,7 +2,7 @@
 
 import pytest
 
-from ktui.adapters.changes.groups.coordinators import fetch_group_or_new, listed_group, require_group
+from ktui.adapters.changes.groups.coordinators import fetch_group_or_new, require_group
 from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import RequestError
@@ -21,7 +21,7 @@ async def test_groups_are_listed_once_but_their_offsets_are_read_each_time():
         once = listings(admin)
         groups.offsets["billing"]["orders", 0] = 77
         assert (await require_group(admin, "billing")).offsets["orders", 0] == 77
-        assert (await listed_group(admin, "billing")).name == "billing"
+        assert (await admin.listed_group("billing")).name == "billing"
         assert listings(admin) == once
     await require_group(admin, "billing")
     assert listings(admin) == 2 * once

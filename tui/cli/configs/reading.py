@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic
 from ktui.adapters.changes.topics.configs import SECRET, ConfigOwner, read_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -84,7 +84,7 @@ def unknown_config_error(owner: str, key: str) -> RequestError:
     )
 
 
-async def _require_topic(admin: AdminClient, name: str, *, may_be_key: bool) -> None:
+async def _require_topic(admin: BrokerAdmin, name: str, *, may_be_key: bool) -> None:
     """Raise TopicMissingError if there is no such topic, with a hint if the name could be a config's."""
     try:
         await require_topic(admin, name)

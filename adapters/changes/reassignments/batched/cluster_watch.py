@@ -7,7 +7,7 @@ from collections.abc import Collection, Container, Iterator, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.client.connections.codec import ApiKey
@@ -50,7 +50,7 @@ class ClusterView:
                 yield Move(key, before, after, None)
 
 
-async def read_view(admin: AdminClient, journal: MoveJournal, timeout_s: float) -> ClusterView:
+async def read_view(admin: BrokerAdmin, journal: MoveJournal, timeout_s: float) -> ClusterView:
     """Read the brokers and reassignments. Raises WrongClusterError unless this is the journal's cluster."""
     header = await admin.client.metadata()
     if header.cluster_id not in (journal.cluster_id, None):
@@ -61,7 +61,7 @@ async def read_view(admin: AdminClient, journal: MoveJournal, timeout_s: float) 
     return ClusterView(up, await fetch_reassignments(admin, timeout_s))
 
 
-async def read_topics(admin: AdminClient, moves: Collection[Move]) -> dict[str, TopicDescription]:
+async def read_topics(admin: BrokerAdmin, moves: Collection[Move]) -> dict[str, TopicDescription]:
     """Describe the topics of these moves, omitting only those that are known not to exist."""
     results = await admin.client.describe_topics(sorted({move.partition[0] for move in moves}))
     for result in results.values():
@@ -77,7 +77,7 @@ class ReplicationWatch:
     cluster is read less often than a small one.
     """
 
-    def __init__(self, admin: AdminClient) -> None:
+    def __init__(self, admin: BrokerAdmin) -> None:
         self._admin = admin
         self._decoder = MetadataDecoder()
         self._due_at = 0.0

@@ -13,7 +13,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition
@@ -58,7 +58,7 @@ class DiskReadings:
         return None if log_dirs is None else log_dirs.replica_bytes.get(topic, {}).get(index)
 
 
-async def read_disks(admin: AdminClient, moves: Collection[Move], up: Collection[int]) -> DiskReadings:
+async def read_disks(admin: BrokerAdmin, moves: Collection[Move], up: Collection[int]) -> DiskReadings:
     """Read the log directories of every live broker that holds or receives a replica of these moves."""
     wanted: dict[int, dict[str, list[int]]] = {}
     for move in moves:
@@ -151,7 +151,7 @@ def require_room(disks: DiskReadings, moves: Iterable[Move], limit: float) -> No
 
 
 async def find_overfilling(
-    admin: AdminClient, disks: DiskReadings, moves: Collection[Move], limit: float
+    admin: BrokerAdmin, disks: DiskReadings, moves: Collection[Move], limit: float
 ) -> dict[TopicPartition, str]:
     """Return a clause for each running move that writes to a disk which is above the limit or nearly full."""
     found: dict[TopicPartition, str] = {}

@@ -8,8 +8,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
@@ -73,7 +73,7 @@ def describe_remaining(broker: int, held: _Held) -> str:
     return f"{text} No other broker has {name_partitions(only)}." if only else text
 
 
-async def _read_replicas(admin: AdminClient, broker: int) -> _Held:
+async def _read_replicas(admin: BrokerAdmin, broker: int) -> _Held:
     raw = await admin.client.on_any_broker(
         ApiKey.METADATA, partial(fetch_metadata, topics=None), is_large=True
     )

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from functools import partial
 
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext
+from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION
+from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.reassignments.batched.unclean_cancellation import find_unclean
 from ktui.adapters.client.connections.codec import ApiKey

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.reassignments.batched.cluster_watch import read_topics
@@ -39,7 +39,7 @@ async def with_strays(
     return replace(evidence, notes=(*evidence.notes, note))
 
 
-async def _find_strays(admin: AdminClient, moves: Collection[Move], up: Collection[int]) -> list[str]:
+async def _find_strays(admin: BrokerAdmin, moves: Collection[Move], up: Collection[int]) -> list[str]:
     disks = await read_disks(admin, moves, {b for move in moves for b in move.removed if b in up})
     held = [(move, broker) for move in moves for broker in move.removed if disks.copied_to(broker, move)]
     # Someone may have moved a partition back since.

@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.preconditions import Findings
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.topics.configs import read_topic_values
@@ -34,7 +34,7 @@ _Originals = Mapping[TopicPartition, Collection[int]]
 """The replicas that each partition had before its reassignment."""
 
 
-async def find_unclean(admin: AdminClient, originals: _Originals) -> list[TopicPartition]:
+async def find_unclean(admin: BrokerAdmin, originals: _Originals) -> list[TopicPartition]:
     """Return the partitions whose reassignment can be cancelled only by an unclean election."""
     topics = await admin.describe_topics(sorted({topic for topic, _ in originals}))
     return [
@@ -45,7 +45,7 @@ async def find_unclean(admin: AdminClient, originals: _Originals) -> list[TopicP
     ]
 
 
-async def check_cancellation(admin: AdminClient, originals: _Originals, *, is_overridden: bool) -> Findings:
+async def check_cancellation(admin: BrokerAdmin, originals: _Originals, *, is_overridden: bool) -> Findings:
     """Return a warning about such partitions, or a refusal unless the controller is known to refuse by itself."""
     if not (unclean := await find_unclean(admin, originals)):
         return (), ()
@@ -68,7 +68,7 @@ async def check_cancellation(admin: AdminClient, originals: _Originals, *, is_ov
     return (), (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)
 
 
-async def check_replacement(admin: AdminClient, kept: _Originals) -> Findings:
+async def check_replacement(admin: BrokerAdmin, kept: _Originals) -> Findings:
     """Refuse to replace running reassignments if the controller would keep only replicas that are out of sync."""
     if (await admin.identity()).mode is not Mode.ZOOKEEPER or not (
         exposed := await find_unclean(admin, kept)
@@ -82,7 +82,7 @@ async def check_replacement(admin: AdminClient, kept: _Originals) -> Findings:
     return (), (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)
 
 
-async def _guarded_topics(admin: AdminClient, topics: Collection[str]) -> set[str]:
+async def _guarded_topics(admin: BrokerAdmin, topics: Collection[str]) -> set[str]:
     """Return the topics for which the controller is known to refuse an unclean cancellation."""
     if (await admin.identity()).mode is not Mode.KRAFT:
         return set()
