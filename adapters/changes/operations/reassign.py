@@ -29,7 +29,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
 from ktui.adapters.changes.preconditions import Findings, Precondition, Preconditions, safeguard
-from ktui.adapters.changes.reassignments.batched.disks import read_disks, require_room
+from ktui.adapters.changes.reassignments.batched.disks import DiskReadings, read_disks, require_room
 from ktui.adapters.changes.reassignments.batched.drain import describe_remaining, replicas_on, require_empty
 from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.batched.journal_file import find_journal, unfinished_run_error
@@ -240,7 +240,9 @@ class ReassignOperation(Operation[Reassign]):
         original = original_replicas(current, unknown_to_none(running) or {})
         brokers = _involved_brokers(change, current) & context.identity.brokers.keys()
         rates = await ExistingRates.read(context.admin, brokers)
-        change = await _with_files(context, replace(change, before=current, earlier_rates=rates), original)
+        disks = await read_copy_disks(context.admin, current, change.moves, context.identity.brokers)
+        change = replace(change, before=current, earlier_rates=rates)
+        change = await _with_files(context, change, original, disks)
 
         async def check_min_isr(admin: BrokerAdmin) -> Findings:
             found = await check_fewer_replicas(replace(context, admin=admin), original, change.moves)
@@ -248,7 +250,6 @@ class ReassignOperation(Operation[Reassign]):
 
         min_isr = safeguard("min ISR", check_min_isr, is_advisory=True)
         min_isr_warnings, refusals = await min_isr.read(context.admin)
-        disks = await read_copy_disks(context.admin, current, change.moves, context.identity.brokers)
         offline = _offline_partitions(change, context.snapshot.topics)
         harms = await _find_harms(context.admin, change, disks, offline)
         emptied = {harm.resource for harm in harms if harm.kind is HarmKind.ELECT_EMPTY_REPLICAS}
@@ -398,7 +399,10 @@ def _down_brokers(
 
 
 async def _with_files(
-    context: PlanContext, change: Reassign, original: Mapping[TopicPartition, Replicas]
+    context: PlanContext,
+    change: Reassign,
+    original: Mapping[TopicPartition, Replicas],
+    copy_disks: Mapping[int, LogDirs],
 ) -> Reassign:
     """Return the change with its rollback file and any journal. Neither is saved before the plan is applied.
 
@@ -407,12 +411,12 @@ async def _with_files(
     """
     moves = [Move(key, original[key], new, None) for key, new in change.moves.items()]
     if change.moves_per_broker is None:
-        if change.placement is None:
+        if change.placement is None and change.has_limit:
             disks = await read_disks(context.admin, moves, context.identity.brokers)
-            if change.has_limit:
-                require_room(disks, moves, change.limit)
-            else:  # A disk that cannot be read must not block what may be an urgent repair.
-                require_room(replace(disks, errors={}), moves, 1.0)
+            require_room(disks, moves, change.limit)
+        elif change.placement is None:
+            # A disk that cannot be read must not block or delay what may be an urgent repair.
+            require_room(DiskReadings(copy_disks, errors={}), moves, 1.0)
         return replace(change, original=original, rollback_path=new_rollback_path(context.state_directory))
     cluster_id = context.identity.cluster_id
     if (unfinished := await asyncio.to_thread(find_journal, context.state_directory, cluster_id)) is not None:

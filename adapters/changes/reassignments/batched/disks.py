@@ -98,7 +98,7 @@ class RoomCheck:
                 return f"the log directories of broker {broker} are offline or cordoned"
             if path is not None and path not in usable:
                 return f"log directory {path} of broker {broker} is offline, cordoned or gone"
-            if not self._rooms[broker].fits(self._size_of(move), path):
+            if not self._rooms[broker].fits(self._missing_bytes(broker, move), path):
                 return f"the disk of broker {broker} would be more than {100 * self._limit:g}% full"
         return None
 
@@ -124,8 +124,10 @@ class RoomCheck:
     def reserve(self, move: Move) -> None:
         """Subtract the bytes that a move has yet to write from the room of its destinations."""
         for broker in self._rooms.keys() & move.added:
-            missing = self._size_of(move) - (self._disks.copied_to(broker, move) or 0)
-            self._rooms[broker].take(max(missing, 0), move.log_dirs.get(broker))
+            self._rooms[broker].take(self._missing_bytes(broker, move), move.log_dirs.get(broker))
+
+    def _missing_bytes(self, broker: int, move: Move) -> int:
+        return max(self._size_of(move) - (self._disks.copied_to(broker, move) or 0), 0)
 
     def _size_of(self, move: Move) -> int:
         """Return the current size, or else the planned one. Without either, only a full disk is refused."""

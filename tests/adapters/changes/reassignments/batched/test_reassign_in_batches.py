@@ -178,6 +178,29 @@ async def test_manual_reassignment_without_a_limit_is_refused_only_if_it_would_f
         await executor.plan(Reassign(MOVES))
 
 
+@pytest.mark.parametrize("has_limit", [False, True])
+async def test_repeated_reassignment_needs_no_room_for_what_it_has_copied(
+    executor: ChangeExecutor, cluster: ReassigningCluster, has_limit: bool
+) -> None:
+    cluster.duration = lambda _: 10
+    cluster.other_bytes[4] = 96 * SIZE
+    for key, replicas in MOVES.items():
+        cluster.reassign(key, replicas)
+    cluster.strays = {(4, ("orders", 0)), (4, ("orders", 1))}
+    cluster.sizes["orders", 0] = 2 * SIZE
+    assert not (await executor.plan(Reassign(MOVES, 5_000, limit=1.0, has_limit=has_limit))).refusals
+
+
+async def test_manual_reassignment_reads_each_disk_once(
+    executor: ChangeExecutor, cluster: ReassigningCluster
+) -> None:
+    """Each round of reads would wait for a hung broker, whose replicas a user may be moving away."""
+    requests = list[ApiKey]()
+    cluster.before_request = requests.append
+    await executor.plan(Reassign(MOVES))
+    assert requests.count(ApiKey.DESCRIBE_LOG_DIRS) == len({1, 2, 4})
+
+
 async def test_original_replica_order_is_restored_if_someone_cancels_a_reassignment_while_ktui_waits(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
