@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -12,6 +13,9 @@ from typing import Final
 
 class PollLoop(ABC):
     """The loop of every poller: it polls, and then sleeps until the next poll is due or it is hurried."""
+
+    _min_hurried_pause_s = 0.0
+    """The part of each pause that hurrying cannot skip, so that a held refresh key does not poll continuously."""
 
     def __init__(self) -> None:
         self._hurry = asyncio.Event()
@@ -37,9 +41,15 @@ class PollLoop(ABC):
                 await self._sleep_unless_hurried(delay_s)
             while True:
                 self._hurry.clear()
-                await self._sleep_unless_hurried(await self._step())
+                await self._pause(await self._step())
         finally:
             running.remove(self)
+
+    async def _pause(self, seconds: float) -> None:
+        earliest = time.monotonic() + min(seconds, self._min_hurried_pause_s)
+        await self._sleep_unless_hurried(seconds)
+        if (remaining_s := earliest - time.monotonic()) > 0:
+            await asyncio.sleep(remaining_s)
 
     async def _sleep_unless_hurried(self, seconds: float) -> None:
         try:

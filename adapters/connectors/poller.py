@@ -28,6 +28,8 @@ log = logging.getLogger(__name__)
 POLL_INTERVAL_S: Final = 2.0
 _IDLE_FACTOR: Final = 3
 """The minimum pause after a poll, as a multiple of its duration. Thousands of traces add up to several megabytes."""
+_MIN_HURRIED_PAUSE_S: Final = 1.0
+"""The traffic limit does not cover HTTP, and each refresh also allows another attempt with rejected credentials."""
 
 ReadTimes = Callable[[Sequence[Connector]], Awaitable[Mapping[InstanceId, float] | None]]
 """A function that returns the start times of the states seen in the first poll, or None if they cannot be read yet."""
@@ -87,6 +89,7 @@ class ConnectorPoller(PollLoop):
             self._snapshot = snapshot
             self._publish(snapshot)
         took_s = 0.0 if snapshot.reason is not None else time.monotonic() - started_at
+        self._min_hurried_pause_s = max(_MIN_HURRIED_PAUSE_S, _IDLE_FACTOR * took_s)
         return max(POLL_INTERVAL_S * self.pace - took_s, _IDLE_FACTOR * took_s)
 
     async def _poll(self) -> ConnectorsSnapshot:

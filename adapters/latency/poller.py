@@ -35,6 +35,7 @@ class LatencyPoller(PollLoop):
     """Measures the brokers' latency until it is cancelled. A broker that hangs delays only its own probes."""
 
     _tasks: asyncio.TaskGroup
+    _min_hurried_pause_s = PERIOD_S / 2  # A burst of probes would outweigh the rest of the window.
 
     def __init__(
         self,

@@ -38,6 +38,8 @@ _MAX_FAILING_S: Final = 30.0
 class FlowPoller(PollLoop):
     """Reads the heartbeats and task states every few seconds, and the checkpoints while a group lacks consumers."""
 
+    _min_hurried_pause_s = 1.0
+
     def __init__(
         self,
         client: KafkaClient,

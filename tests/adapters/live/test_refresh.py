@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from dataclasses import replace
 from pathlib import Path
 from unittest.mock import AsyncMock, Mock
@@ -15,8 +15,11 @@ import pytest
 from ktui import adapters
 from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.connectors.poller import ConnectorPoller
 from ktui.adapters.connectors.worker import ConnectWorker
+from ktui.adapters.latency.poller import LatencyPoller
 from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.mirror.poller import FlowPoller
 from ktui.adapters.transactions.poller import TransactionPoller
 from tests.support.network.distant_cluster import DistantCluster
 
@@ -62,6 +65,38 @@ def test_refresh_makes_every_poller_poll_at_once(monkeypatch: pytest.MonkeyPatch
         await asyncio.wait([running])
         await cluster.close()
         assert not cluster._loops
+
+    brokers.run(scenario(), monkeypatch)
+
+
+def test_held_refresh_key_causes_one_poll_per_second(monkeypatch: pytest.MonkeyPatch) -> None:
+    polled_at = defaultdict[type[PollLoop], list[float]](list)
+    pause = PollLoop._pause
+
+    async def noted_pause(loop: PollLoop, seconds: float) -> None:
+        await pause(loop, seconds)
+        polled_at[type(loop)].append(time.monotonic())
+
+    monkeypatch.setattr(PollLoop, "_pause", noted_pause)
+    monkeypatch.setattr(ConnectWorker, "connectors", AsyncMock(return_value=()))
+    brokers = DistantCluster(round_trip_s=0.01)
+
+    async def scenario() -> None:
+        cluster = make_cluster(replace(brokers.target, connect=(WebAddress("http://127.0.0.1:1"),)))
+        running = asyncio.create_task(cluster.run(with_groups=True, with_connectors=True))
+        await asyncio.sleep(START_UP_S)
+        polled_at.clear()
+        for _ in range(6):
+            cluster.refresh()
+            last_press_at = time.monotonic()
+            await asyncio.sleep(0.1)
+        await asyncio.sleep(1)
+        running.cancel()
+        await asyncio.wait([running])
+        await cluster.close()
+        for kind in (ConnectorPoller, FlowPoller, LatencyPoller):
+            assert len(polled_at[kind]) <= 2
+            assert polled_at[kind][-1] >= last_press_at
 
     brokers.run(scenario(), monkeypatch)
 
