@@ -29,7 +29,7 @@ LONG = Stall(600.0, 5.0)
 def part(index: int = 0, status: LagStatus | None = LagStatus.STALLED, **changes: object) -> GroupPartition:
     values: dict[str, object] = {
         "committed": 50, "end": 150, "member": MEMBER, "trend": 2.0, "status": status, "lag": 100, "start": 0,
-        "lost": 0, "behind_s": 700.0, "standing": LONG, **changes,
+        "lost": 0, "behind_s": 700.0, "stall": LONG, **changes,
     }  # fmt: skip
     return GroupPartition("orders", index, **values)  # type: ignore[arg-type]
 

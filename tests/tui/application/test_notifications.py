@@ -26,7 +26,7 @@ async def test_only_the_latest_notification_is_shown_after_several_commands_are_
         for message in ("The first.", "The second.", "The second."):
             ui.app.refuse(message)
             await ui.settle()
-        assert [standing.message for standing in ui.app._notifications] == ["The second."]
+        assert [shown.message for shown in ui.app._notifications] == ["The second."]
 
 
 async def test_key_press_does_not_dismiss_the_notification_that_an_operation_failed() -> None:
@@ -34,9 +34,9 @@ async def test_key_press_does_not_dismiss_the_notification_that_an_operation_fai
         ui.app.notify("It was not deleted.", severity="error", timeout=60)
         ui.app.show_notification("Copied.")
         await ui.settle()
-        for standing in ui.app._notifications:
-            standing.raised_at -= MIN_DISPLAY_S
+        for shown in ui.app._notifications:
+            shown.raised_at -= MIN_DISPLAY_S
         await ui.press("3")
         ui.app.refuse("No.")
         await ui.settle()
-        assert [standing.message for standing in ui.app._notifications] == ["It was not deleted.", "No."]
+        assert [shown.message for shown in ui.app._notifications] == ["It was not deleted.", "No."]

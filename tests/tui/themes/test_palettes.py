@@ -132,7 +132,7 @@ def test_themes_borrowed_from_the_textual_library_have_enough_contrast(name: str
 
 
 def notifications(shown: Console) -> list[str]:
-    return [standing.message for standing in shown.app._notifications]
+    return [each.message for each in shown.app._notifications]
 
 
 def test_colour_literals_appear_only_in_the_palette_modules() -> None:

@@ -97,7 +97,7 @@ class RecordedCluster:
         state = replace(self.state, snapshot=studio.reducer.snapshot, **views)
         problems = self.judge.check(state.snapshot, state.groups, state.connectors, now=studio.now)
         self.state = replace(state, problems=problems)
-        studio.recorder.state(self.state)
+        studio.recorder.on_state(self.state)
         studio.recorder.tick(SourceHealth(0.1))
         self.lived.append((studio.now, self.state))
         studio.now += 1

@@ -34,7 +34,7 @@ def test_recording_groups_with_100_000_partitions_takes_under_150_mb_per_hour(tm
             details[name] = copy(details[name])
             object.__setattr__(details[name], "read_at", studio.now)  # `replace` would sum up its partitions
         state = ClusterState(groups=replace(view, details=dict(details)))
-        studio.recorder.state(state)
+        studio.recorder.on_state(state)
         studio.recorder.tick(SourceHealth(0.1))
         studio.now += 1
     studio.recorder.close()
