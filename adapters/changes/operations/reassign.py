@@ -415,8 +415,8 @@ async def _with_files(
             disks = await read_disks(context.admin, moves, context.identity.brokers)
             require_room(disks, moves, change.limit)
         elif change.placement is None:
-            # A disk that cannot be read must not block or delay what may be an urgent repair.
-            require_room(DiskReadings(copy_disks, errors={}), moves, 1.0)
+            # This may be an urgent repair, so only certainty blocks it, and an unreadable disk does not delay it.
+            require_room(DiskReadings(copy_disks, errors={}), moves, 1.0, assumes_separate=True)
         return replace(change, original=original, rollback_path=new_rollback_path(context.state_directory))
     cluster_id = context.identity.cluster_id
     if (unfinished := await asyncio.to_thread(find_journal, context.state_directory, cluster_id)) is not None:

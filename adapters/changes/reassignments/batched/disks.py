@@ -82,10 +82,18 @@ async def read_disks(admin: BrokerAdmin, moves: Collection[Move], up: Collection
 class RoomCheck:
     """The room on the destinations under a limit, less what the moves in flight have yet to write."""
 
-    def __init__(self, disks: DiskReadings, in_flight: Iterable[Move], limit: float) -> None:
+    def __init__(
+        self, disks: DiskReadings, in_flight: Iterable[Move], limit: float, *, assumes_separate: bool = False
+    ) -> None:
+        """`assumes_separate` counts equally full log directories as separate disks, which gives the most room."""
         self._disks = disks
         self._limit = limit
-        self._rooms = {broker: DiskRoom(found.directories, limit) for broker, found in disks.brokers.items()}
+        self._rooms = {
+            broker: DiskRoom(
+                found.directories, limit, separate=[one.path for one in found.directories if assumes_separate]
+            )
+            for broker, found in disks.brokers.items()
+        }
         for move in in_flight:
             self.reserve(move)
 
@@ -135,16 +143,18 @@ class RoomCheck:
         return (move.size or 0) if size is None else size
 
 
-def require_room(disks: DiskReadings, moves: Iterable[Move], limit: float) -> None:
+def require_room(
+    disks: DiskReadings, moves: Iterable[Move], limit: float, *, assumes_separate: bool = False
+) -> None:
     """Raise AdapterError if a destination cannot be read, or if the moves together would take it above the limit."""
-    room = RoomCheck(disks, (), limit)
+    room = RoomCheck(disks, (), limit, assumes_separate=assumes_separate)
     for move in moves:
         disks.require(move.added)
         if reason := room.objection(move):
             topic, index = move.partition
             alternative = ", or a higher --limit" if limit < 1 else ""
             text = f"Cannot move {topic}-{index}: {reason}. Choose another broker{alternative}."
-            if room.uncertain_brokers(move):
+            if room.uncertain_brokers(move) and not assumes_separate:
                 text += (
                     " Equally full log directories count as one disk. If they are separate, add --max-moves."
                 )
