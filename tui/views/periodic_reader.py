@@ -60,6 +60,7 @@ class PeriodicReader(Generic[T]):
         self._activity = Activity()
         self._last_duration_s = 0.0
         self._requested_at: float | None = None
+        self._started_at = 0.0
         self._refreshes = state.refreshes
         self._request: Future[T] | None = None
         """The request that is in flight."""
@@ -92,7 +93,7 @@ class PeriodicReader(Generic[T]):
         )
         if self._request is not None or is_fresh or state.is_paused or not state.newest.brokers_loaded:
             return
-        self._requested_at = now
+        self._requested_at = self._started_at = now
         self._refreshes = state.refreshes
         self._activity = Activity()
         self._request = state.feed.submit(
@@ -118,6 +119,13 @@ class PeriodicReader(Generic[T]):
     def age_s(self) -> float | None:
         """Return the seconds since the last successful request, or None if there has been none."""
         return None if self._received_at is None else self._state.monotonic() - self._received_at
+
+    def is_overdue(self, grace_s: float) -> bool:
+        """Return whether a request has run `grace_s` more than twice the last one, apart from the traffic limit."""
+        if self._request is None or self._activity.is_held:
+            return False
+        running_s = self._state.monotonic() - self._started_at - self._activity.held_s
+        return running_s > 2 * self._last_duration_s + grace_s
 
     def faults(self, what: str, where: str = "cluster") -> tuple[ReadFailure, ...]:
         """Return a read failure if the last request failed and `value` is therefore stale.

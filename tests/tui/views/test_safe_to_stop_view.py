@@ -182,6 +182,18 @@ async def test_safe_to_stop_verdict_is_unknown_if_some_topics_cannot_be_describe
         assert "Next: broker" not in ui.text
 
 
+async def test_safe_to_stop_verdict_outlasts_a_slow_check_but_not_an_overdue_one(brokers: Brokers) -> None:
+    async with opened(small()) as ui:
+        await ui.until(lambda: "Next: broker 1." in ui.text)
+        brokers.is_held = True
+        await poll_again(ui)
+        assert "─ Broker 1: yes" in ui.text
+        await ui.pass_time(MAX_CHECK_AGE_S / 4)
+        await ui.until(lambda: "─ Broker 1: checking" in ui.text and "Next:" not in ui.text)
+        brokers.is_held = False
+        await ui.until(lambda: "Next: broker 1." in ui.text)
+
+
 async def test_outdated_safe_to_stop_verdict_is_withdrawn_if_the_next_check_hangs(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)

@@ -38,6 +38,8 @@ DURATION_FACTOR: Final = 2.0
 
 Every broker returns all of its topics, so slow queries are repeated less often.
 """
+OVERDUE_GRACE_S: Final = 2 * RECHECK_DELAY_S
+"""This includes the delay that a check can spend waiting after the previous one."""
 _FAILURE_NAME: Final = "safe-to-stop check"
 
 
@@ -130,11 +132,13 @@ class StopVerdictPoller:
     def value(self) -> StopPollResult | None:
         """Return the latest verdicts, or None before the first evaluation.
 
-        They are marked as confirmed only if the last broker query succeeded and is recent.
+        They are marked as confirmed only if the last broker query succeeded and is recent. A node that hangs
+        delays the next query long before it fails anything, so that query must not be overdue either.
         """
         result = self._snapshot_reader.value
         confirmed = self._broker_reader.value
         is_stale = (self._broker_reader.age_s() or 0.0) > MAX_CHECK_AGE_S
+        is_stale = is_stale or self._broker_reader.is_overdue(OVERDUE_GRACE_S)
         if result is None or confirmed is None or self._broker_reader.error is not None or is_stale:
             return result
         quick = result.verdicts
