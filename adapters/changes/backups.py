@@ -169,16 +169,32 @@ async def _confirmed_topic(admin: BrokerAdmin, change: DeleteTopic) -> TopicDesc
 async def _check_addresses(admin: BrokerAdmin, topic: TopicDescription, checked: set[int]) -> None:
     """Raise AdapterError if a replica's address leads to another broker, which would confirm its own metadata.
 
-    Brokers in `checked` are skipped, and the others are added to it.
+    The test that is the same for every topic skips the brokers in `checked`, and adds the others to it.
     """
-    replicas = {broker for partition in topic.partitions for broker in partition.replicas} - checked
+    replicas = {broker for partition in topic.partitions for broker in partition.replicas}
+    unchecked = sorted(replicas - checked)
     checked.update(replicas)
     try:
-        reasons = await gather_all(map(admin.client.wrong_address, sorted(replicas)))
+        reasons = await gather_all(map(admin.client.wrong_address, unchecked))
+        if not any(reasons):
+            reasons = await _followers_that_lead(admin, topic, sorted(replicas))
     except AdapterError as error:
         raise AdapterError(f"cannot check a replica's address: {error}. Try again. {_OVERRIDE}") from error
     for reason in filter(None, reasons):
         raise AdapterError(f"{reason}. That replica may have newer records. {_OVERRIDE}")
+
+
+async def _followers_that_lead(
+    admin: BrokerAdmin, topic: TopicDescription, replicas: Sequence[int]
+) -> list[str | None]:
+    """Test the followers' addresses without DescribeConfigs on Cluster, which a topic's owner often lacks."""
+    reasons = await gather_all(admin.client.wrong_follower_address(broker, topic) for broker in replicas)
+    if not any(reasons):
+        return []
+    # A follower may just have been elected, which a stale broker would not report.
+    current = await describe_on_all_brokers(admin, topic.name)
+    before, after = ([(one.leader, one.leader_epoch) for one in view.partitions] for view in (topic, current))
+    return reasons if before == after else []
 
 
 async def _with_final_offsets(

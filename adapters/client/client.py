@@ -235,6 +235,12 @@ class KafkaClient:
 
         return await check_address(self._pool, broker, self._timeout_s)
 
+    async def wrong_follower_address(self, broker: int, topic: TopicDescription) -> str | None:
+        """Return a message if a follower's address responds as the topic's leader. Raises AdapterError."""
+        from ktui.adapters.client.wrong_addresses import check_follower_address
+
+        return await check_follower_address(self._pool, broker, topic, self._timeout_s)
+
     async def doubt_about(self, name: str) -> Doubt | None:
         """Return why the brokers do not confirm that a topic is missing, or None if they do or cannot be asked."""
         if topic_name_error(name) is None:
