@@ -31,6 +31,9 @@ _SAMPLED_PARTITIONS: Final = 8
 """The most partitions whose keys are sampled, so that the check stays cheap on a large topic."""
 _SAMPLED_OFFSETS: Final = 64
 _SAMPLED_BYTES: Final = 256 << 10
+_MAJORITY: Final = 0.5
+_NEARLY_ALL: Final = 0.9
+"""An earlier mistake can have left a few text keys, and a binary key can be printable by chance."""
 _CONSEQUENCE: Final = "A record or tombstone in the wrong partition leaves the old value in place."
 _NAME_A_PARTITIONER: Final = "Set --partitioner to murmur2 (Java), crc32 (librdkafka) or fnv1a (Sarama)"
 
@@ -112,12 +115,26 @@ class KeyPlacement:
         )
         return Harm(HarmKind.MISPLACE_KEYS, f"{prefix}{cause} {_CONSEQUENCE}", self.topic.name)
 
-    def text_key_warning(self) -> str:
-        """Return a warning against writing a text key if most sampled keys are binary, or else an empty string."""
+    def text_key_harm(self) -> Harm | None:
+        """Return the harm of writing a number as a text key, if nearly all sampled keys are binary."""
+        if self._binary_share() < _NEARLY_ALL:
+            return None
+        return Harm(
+            HarmKind.WRITE_MALFORMED_RECORDS,
+            f"The keys of {self.topic.name} are binary, but this number would be written as text. It would not "
+            "replace or delete the binary key, and consumers may fail to deserialize it. To write a binary key, "
+            "use `ktui produce --json`.",
+            f"keys of {self.topic.name}",
+        )
+
+    def _binary_share(self) -> float:
         from ktui.adapters.records.decoding.formats import is_text
 
-        keys = self.samples or {}
-        if 2 * sum(map(is_text, keys)) >= len(keys):
+        return sum(not is_text(key) for key in self.samples) / len(self.samples) if self.samples else 0.0
+
+    def text_key_warning(self) -> str:
+        """Return a warning against writing a text key if most sampled keys are binary, or else an empty string."""
+        if self._binary_share() <= _MAJORITY:
             return ""
         return (
             f"The keys of {self.topic.name} are binary, but this key is text, so consumers may fail to deserialize "

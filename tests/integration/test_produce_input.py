@@ -170,15 +170,20 @@ def test_repeated_key_matches_any_of_the_keys(topic: OwnTopic) -> None:
     assert sorted(subprocess.check_output(command, env=env, timeout=WITHIN_S).split()) == [b"1", b"3"]
 
 
-def test_text_key_among_long_keys_gets_a_warning_in_a_pipe_and_on_a_terminal(topic: OwnTopic) -> None:
+def test_text_key_among_long_keys_needs_a_confirmation_in_a_pipe_and_on_a_terminal(topic: OwnTopic) -> None:
     keys = (b64encode(number.to_bytes(8)).decode() for number in range(1_000, 1_040))
     topic.produce(
         "\n".join(json.dumps({"key": {"base64": key}, "value": "v"}) for key in keys).encode(), "--json"
     )
-    assert "are binary" in topic.produce(b"piped\n", "--key", "1007").stderr
+    stopped = topic.produce(b"no\n", "--key", "1007")
+    assert (stopped.returncode, "are binary" in stopped.stderr) == (3, True)
+    topic.produce(b"piped\n", "--key", "1007", "--confirm", topic.topic)
     with start(topic, "produce", topic.topic, "--key", "1007") as terminal:
         terminal.wait_for("are binary", WITHIN_S)
         paste(terminal, "typed\n")
+        terminal.wait_for("to continue", WITHIN_S)
+        terminal.type(f"{topic.topic}\r")
+        wait_until(lambda: b"typed" in [stored.value for stored in topic.read()], WITHIN_S, "the record")
         terminal.type("\x04")
         assert terminal.wait_exit(WITHIN_S) == 0
     assert [stored.value for stored in topic.read() if stored.key == b"1007"] == [b"piped", b"typed"]

@@ -204,6 +204,10 @@ class Produce(Change):
     """The writer, if `starting_writer` has requested its producer ID ahead of time."""
     typed_key: bytes | None = field(compare=False, default=None, kw_only=True, repr=False)
     """The key of every record, if the user typed it and no schema encodes it."""
+    has_text_keys: bool = field(compare=False, default=False, kw_only=True)
+    """Whether the input can express keys only as text, so that a number may stand for a binary key."""
+    key_sample: KeyPlacement | None = field(compare=False, default=None, kw_only=True)
+    """Set by planning if it sampled the topic's keys to compare them with `typed_key`."""
     key_warning: str = field(compare=False, default="", kw_only=True)
     """Set by planning if `typed_key` does not have the format of the topic's keys."""
     ask: AskAboutHarms = field(compare=False, default=_confirm_nothing, kw_only=True)
@@ -262,7 +266,9 @@ class ProduceOperation(Operation[Produce]):
             placement = await _detect_partitioner(context.admin, change, context.target.timeout_s)
         partitioner = change.partitioner if placement is None else placement.partitioner
         key_warnings = () if placement is None else tuple(placement.warnings())
-        if key_warning := await _check_key_format(context, change, topic, placement):
+        if _is_number(change.typed_key):
+            change = replace(change, key_sample=placement or await _sample_key_format(context.admin, topic))
+        if change.key_sample and (key_warning := change.key_sample.text_key_warning()):
             change = replace(change, key_warning=key_warning)
             key_warnings = (key_warning, *key_warnings)
         leaderless = len(topic.leaderless)
@@ -283,7 +289,7 @@ class ProduceOperation(Operation[Produce]):
             ),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
-            harm_checks=_previewed_harms(placement) if context.target.is_dry_run else (),
+            harm_checks=_previewed_harms(change, placement) if context.target.is_dry_run else (),
         )
 
     def parameters(self, plan: ChangePlan, change: Produce) -> Mapping[str, object]:
@@ -384,32 +390,20 @@ def _with_placement_advice(harm: Harm) -> Harm:
     return replace(harm, message=f"{harm.message} {advice}")
 
 
-def _previewed_harms(placement: KeyPlacement | None) -> tuple[HarmCheck, ...]:
-    """Return the harm that any key would cause, for a dry run, which reads no input."""
-    if placement is None or not (placement.is_compacted and placement.is_unexplained):
-        return ()
-    harms = (_with_placement_advice(placement.misplacement()),)
-
-    async def measure(_: BrokerAdmin) -> tuple[Harm, ...]:
-        return harms
-
-    return (HarmCheck(harms, measure),)
+def _previewed_harms(change: Produce, placement: KeyPlacement | None) -> tuple[HarmCheck, ...]:
+    """Return the harms that any record would cause, for a dry run, which reads no input."""
+    harms = []
+    if placement is not None and placement.is_compacted and placement.is_unexplained:
+        harms.append(_with_placement_advice(placement.misplacement()))
+    if change.has_text_keys and change.key_sample and (harm := change.key_sample.text_key_harm()):
+        harms.append(harm)
+    return (HarmCheck.settled(tuple(harms)),) if harms else ()
 
 
-async def _check_key_format(
-    context: PlanContext, change: Produce, topic: TopicDescription, placement: KeyPlacement | None
-) -> str:
-    """Return a warning if the typed key is text and the topic's keys are binary, or else an empty string.
-
-    Only a number is worth an extra sample, because ktui displays Long keys as numbers.
-    """
-    if not _is_number(change.typed_key):
-        return ""
+async def _sample_key_format(admin: BrokerAdmin, topic: TopicDescription) -> KeyPlacement:
+    """Sample the topic's keys for their format. Only a number is worth that, as ktui displays Long keys as numbers."""
     with optional_reads_timeout(0):  # A hung broker must not delay the write by the whole --timeout.
-        placement = placement or await sample_key_placement(
-            context.admin, topic, is_compacted=None, within_s=BEST_EFFORT_TIMEOUT_S
-        )
-    return placement.text_key_warning()
+        return await sample_key_placement(admin, topic, is_compacted=None, within_s=BEST_EFFORT_TIMEOUT_S)
 
 
 def _is_number(key: bytes | None) -> bool:
@@ -432,7 +426,9 @@ class _RecordChecks:
         self._placement = change.placement
         self._checks_keys = change.detects_partitioner
         """False once no further key needs `_check_key`."""
-        self._checks_format = not change.key_warning
+        self._checks_format = True
+        """False once the first number among the keys has been compared with the topic's keys."""
+        self._is_compacted = topic_settings(change.configs).is_compacted
 
     async def write(self, records: NewRecords, writer: BufferedWriter) -> None:
         """Pass the records to the writer. At the first that fails a check, pass those before it, and raise."""
@@ -456,6 +452,7 @@ class _RecordChecks:
             or not self._limit.surely_accepts(records)
             or (has_any(records.timestamps_ms) and self._preparer.has_old_timestamp(records.timestamps_ms))
             or (self._checks_keys and has_any(records.keys) and None in records.partitions)
+            or (self._checks_format and self._change.has_text_keys and any(map(_is_number, records.keys[:1])))
         )
 
     async def _check(self, record: NewRecord) -> None:
@@ -466,6 +463,8 @@ class _RecordChecks:
             await self.accept(_expiry_harm(self._change, record))
         if self._checks_keys and record.key is not None and record.partition is None:
             await self._check_key(record)
+        if self._checks_format and _is_number(record.key):
+            await self._check_key_format(record)
 
     async def accept(self, *harms: Harm) -> None:
         """Return if the user confirms the harms. Raises `GuardError` otherwise."""
@@ -481,15 +480,29 @@ class _RecordChecks:
             )
             for warning in self._placement.warnings():
                 self._change.note(warning)
-        if self._checks_format and _is_number(record.key):
-            self._checks_format = False
-            if warning := self._placement.text_key_warning():
-                self._change.note(warning)
         self._preparer.partitioner = self._placement.partitioner
         self._checks_keys = self._placement.is_unexplained or bool(self._placement.moved)
         if harm := self._placement.harm(record):
             await self.accept(_with_placement_advice(harm))
             self._checks_keys = False
+
+    async def _check_key_format(self, record: NewRecord) -> None:
+        """Have the user confirm a number as text among binary keys.
+
+        Only a record that must match its key is worth an extra sample, which a script's loop would repeat.
+        """
+        change = self._change
+        assert change.seen is not None
+        self._checks_format = False
+        sample = self._placement or change.key_sample
+        if sample is None and change.has_text_keys and (self._is_compacted or record.value is None):
+            sample = await _sample_key_format(self._context.admin, change.seen)
+        if sample is None:
+            return
+        if change.has_text_keys and (harm := sample.text_key_harm()):
+            await self.accept(replace(harm, message=line_prefix(record.number) + harm.message))
+        elif not change.key_warning and (warning := sample.text_key_warning()):
+            change.note(warning)
 
 
 def _expiry_harm(change: Produce, record: NewRecord) -> Harm:

@@ -178,7 +178,8 @@ async def produce_lines(
             partitioner=partitioner,
             has_keys=_has_keys(lines, is_dry_run=target.is_dry_run),
             ignores_tiered_storage=ignores_tiered_storage,
-            typed_key=_key_to_check(lines),
+            typed_key=_key_to_check(lines, is_dry_run=target.is_dry_run),
+            has_text_keys=not (isinstance(lines, JsonLineParser) or _encodes_keys(lines)),
             ask=partial(ask_about_harms, confirmed, terminal if is_interactive() else None),
             note=print_note,
         )
@@ -220,10 +221,13 @@ async def _preload_if_distant() -> None:
     load_producer_codecs()
 
 
-def _key_to_check(lines: LineParser) -> bytes | None:
+def _encodes_keys(lines: LineParser) -> bool:
+    return bool(lines.encoders and lines.encoders.key)
+
+
+def _key_to_check(lines: LineParser, *, is_dry_run: bool) -> bytes | None:
     """Return the key to compare with the topic's keys. That costs fetches, which a script's loop would repeat."""
-    is_encoded = lines.encoders and lines.encoders.key
-    return lines.key if sys.stderr.isatty() and not is_encoded else None
+    return lines.key if (is_dry_run or sys.stderr.isatty()) and not _encodes_keys(lines) else None
 
 
 def _has_keys(lines: LineParser, *, is_dry_run: bool) -> bool:
