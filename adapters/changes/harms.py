@@ -42,6 +42,7 @@ class HarmKind(StrEnum):
     ELECT_EMPTY_REPLICAS = "elect-empty-replicas"
     LOSE_ELIGIBLE_LEADER = "lose-eligible-leader"
     REPLACE_NEWER_VALUES = "replace-newer-values"
+    DUPLICATE_RECORDS = "duplicate-records"
 
     @property
     def clause(self) -> str:
@@ -51,6 +52,7 @@ class HarmKind(StrEnum):
 
 _ALWAYS_NAMED: Final[frozenset[HarmKind]] = frozenset(
     {
+        HarmKind.DUPLICATE_RECORDS,
         HarmKind.ELECT_EMPTY_REPLICAS,
         HarmKind.LOCK_OUT_BROKERS,
         HarmKind.LOCK_OUT_YOURSELF,

@@ -262,6 +262,28 @@ def test_dlq_redrive_uses_the_original_partitions_if_the_partition_count_is_unch
 
 
 @pytest.mark.matrix
+def test_dlq_redrive_stops_if_another_user_has_sent_the_records(
+    real: Real, new_topic: NewTopic, tmp_path: Path
+) -> None:
+    dlq = new_topic(2)
+    target = new_topic(3)
+    fill(real, dlq, target, 20)
+    words = ("dlq", "send-back", dlq, "--wait", "0", "--execute")
+    real.done(*words, "--first", "5")
+    real.done(*words, "--first", "5")
+    (own_runs,) = real.state.glob("ktui/sent-back/*.producer")
+    assert json.loads(own_runs.read_text())[1] == 1, "each run bumps the epoch once"
+    (tmp_path / "colleague").mkdir()
+    colleague = Real.of(real.cluster, tmp_path / "colleague")
+    stopped = colleague.ktui(*words)
+    assert stopped.returncode == 3, stopped.stderr
+    assert f"already sent 10 dead letters back to {target}" in stopped.stderr
+    assert len(read_all(real.cluster.bootstrap_servers, target, "read_committed")) == 10
+    colleague.done(*words, "--confirm", f"{dlq} and duplicate records")
+    assert len(read_all(real.cluster.bootstrap_servers, target, "read_committed")) == 30
+
+
+@pytest.mark.matrix
 def test_dlq_redrive_requires_the_resend_option_if_the_records_were_already_sent_elsewhere(
     real: Real, new_topic: NewTopic
 ) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import Counter, defaultdict
-from collections.abc import AsyncIterable, Mapping, Set
+from collections.abc import AsyncIterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from threading import Event
@@ -14,8 +14,9 @@ from typing import Final, NamedTuple
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dlq.comparison import Comparison
 from ktui.adapters.changes.dlq.newer_values import NewerValues, Replacement
-from ktui.adapters.changes.dlq.targets import TargetTopic, inspect_target
+from ktui.adapters.changes.dlq.targets import TargetTopic, inspect_target, resample_target
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AuthorizationError
@@ -114,6 +115,12 @@ class SendBackSelection:
     """The scans of the compacted topics whose newer values must not be replaced."""
     superseded: list[RecordId] = field(default_factory=list)
     """The dead letters that are skipped, because they would replace a newer value."""
+    fingerprints: dict[str, dict[int, list[RecordId]]] = field(default_factory=dict)
+    """The selected dead letters by target topic, and by the `fingerprint` of the record to be written."""
+    receipts: Mapping[str | None, Sequence[Receipt]] = field(default_factory=dict)
+    """The receipt of each dead letter in `history` that its target still has."""
+    in_doubt: Set[RecordId] = frozenset()
+    """The dead letters of the batch that is `broken_off`."""
 
     def reason_to_keep_newer(self, prepared: OutgoingRecord) -> str | None:
         """Return why a record must not be written to its compacted topic, or None. A superseded one is noted."""
@@ -199,6 +206,11 @@ class OutgoingRecord(NamedTuple):
     lacks_headers: bool
 
 
+def fingerprint(record: Record | NewRecord) -> int:
+    """Return a hash that is the same whoever sends a dead letter back. It is valid only within this process."""
+    return hash((record.key, record.value, times_sent_back(record.headers)))
+
+
 async def select_dead_letters(
     admin: BrokerAdmin,
     change: SendBack,
@@ -218,7 +230,7 @@ async def select_dead_letters(
         if dead_letter.id in sent and _skip_if_already_sent(change, choice, dead_letter.id, name):
             continue
         if name is not None and name not in choice.targets:
-            await _add_target(admin, change, choice, name)
+            await _add_target(admin, change, choice, name, dead_letter)
         prepared = await prepare_outgoing(change, choice, dead_letter, originals)
         if isinstance(prepared, str):
             choice.left[prepared] += 1
@@ -263,7 +275,9 @@ def _skip_if_already_sent(
     return True
 
 
-async def _add_target(admin: BrokerAdmin, change: SendBack, choice: SendBackSelection, name: str) -> None:
+async def _add_target(
+    admin: BrokerAdmin, change: SendBack, choice: SendBackSelection, name: str, first: DeadLetter
+) -> None:
     """Look up a target topic and store it in the selection, as None if it is missing or cannot be described."""
     try:
         topic = await admin.topic(name)
@@ -274,6 +288,11 @@ async def _add_target(admin: BrokerAdmin, change: SendBack, choice: SendBackSele
         choice.targets[name] = None
         return
     target = await inspect_target(admin, topic)
+    came_from = _source_partition(first.with_origin_in(name), name)
+    is_by_key = first.record.key is not None and not target.has_partition(came_from)
+    is_unknown = not (change.partitioner or target.partitioner) and len(topic.partitions) > 1
+    if is_by_key and is_unknown and target.guess and target.is_sampled:
+        target = unknown_to_none(await best_effort(resample_target(admin, target))) or target
     choice.targets[name] = target = replace(target, partitioner=change.partitioner or target.partitioner)
     choice.growth[name] = target.growth()
 
@@ -287,6 +306,9 @@ def _add_to_selection(choice: SendBackSelection, prepared: OutgoingRecord, *, wa
     choice.without_headers += prepared.lacks_headers
     target = choice.targets[prepared.topic]
     record = prepared.record
+    if dead_letter.id not in choice.in_doubt:
+        same = choice.fingerprints.setdefault(prepared.topic, {}).setdefault(fingerprint(record), [])
+        same.append(dead_letter.id)
     if target is not None and target.is_compacted and record.key is not None:
         choice.replacements[prepared.topic][dead_letter.id] = Replacement.of(
             dead_letter, prepared.topic, prepared.partition, record.key, record.value

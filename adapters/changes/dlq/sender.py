@@ -50,6 +50,7 @@ from ktui.adapters.dlq.journal import (
     check_batch_outcome,
 )
 from ktui.adapters.dlq.originals import OriginalFetcher
+from ktui.adapters.dlq.own_runs import note_run
 from ktui.adapters.dlq.receipts import Receipt
 from ktui.adapters.dlq.topic_log import TopicLog
 from ktui.adapters.records.reading.partition_cursor import format_partitions
@@ -235,11 +236,13 @@ class DeadLetterSender:
     async def _start_producer(self) -> None:
         """Start the producer, adding advice to the error if no transaction coordinator is available."""
         try:
-            await self._producer.start()
+            producer = await self._producer.start()
         except RequestError as error:
             if error.code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
                 raise
             raise error_for_code(error.code, f"{str(error).rstrip('.')}. {_NO_COORDINATOR_HINT}") from None
+        if self._choice.in_transactions:
+            await asyncio.to_thread(note_run, self._choice.journal, *producer)
 
     def _report_unsent(self) -> None:
         """Add a note for each reason why records were not sent. Raises RequestError if brokers rejected them all."""

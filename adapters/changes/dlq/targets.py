@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field, replace
+from itertools import islice
 from typing import Final
 
 from ktui.adapters.changes.change import SubjectKind
@@ -26,6 +27,9 @@ from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
 from ktui.frozen import frozen
 
 _SAMPLE_SIZE: Final = 32
+_DEEP_SAMPLE_SIZE: Final = 1_000
+"""The offsets per partition that are read if a partitioner would be guessed. A few hot keys can fill a small sample."""
+_DEEP_SAMPLE_PARTITIONS: Final = 64
 
 
 @frozen
@@ -41,6 +45,8 @@ class TargetTopic:
     """The partitioner that the samples establish, or that the user named; None if it is unknown."""
     is_sampled: bool = True
     """Whether the topic's records could be read. If not, nothing is known about its keys."""
+    has_unsampled_keys: bool = True
+    """Whether the topic may have keys that `samples` lacks."""
     is_unreadable: bool = False
     """Whether the Read permission is known to be missing."""
     is_unwritable: bool = False
@@ -132,6 +138,19 @@ async def inspect_target(admin: BrokerAdmin, topic: TopicDescription) -> TargetT
         timestamp_limits=TimestampLimits.from_configs(values),
     )
     return target if newest is UNKNOWN else target.with_samples(newest)
+
+
+async def resample_target(admin: BrokerAdmin, target: TargetTopic) -> TargetTopic:
+    """Return the target with a larger sample of its keys. Raises AdapterError."""
+    log = TopicLog(admin, target.topic)
+    spans = {partition: span for partition, span in (await log.spans()).items() if span}
+    sampled = {one: spans[one][-_DEEP_SAMPLE_SIZE:] for one in islice(spans, _DEEP_SAMPLE_PARTITIONS)}
+    keys = [record._replace(value=None) async for record in log.records(sampled)]
+    if log.faults:
+        return target
+    return replace(
+        target.with_samples(keys[::-1]), has_unsampled_keys=sampled != spans or bool(log.error_messages())
+    )
 
 
 async def _sample_newest_records(admin: BrokerAdmin, topic: TopicDescription) -> Sequence[Record]:

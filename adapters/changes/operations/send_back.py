@@ -21,6 +21,7 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.dlq import plan_text
 from ktui.adapters.changes.dlq.lost_deliveries import find_lost_deliveries
 from ktui.adapters.changes.dlq.newer_values import NewerValues
+from ktui.adapters.changes.dlq.other_runs import check_other_runs
 from ktui.adapters.changes.dlq.selection import (
     DEFAULT_SEND_RATE,
     DEFAULT_TRIAL_WAIT_S,
@@ -221,6 +222,8 @@ class SendBackOperation(Operation[SendBack]):
         choice.in_transactions = not change.without_transactions and await _may_use_transactions(
             admin, change
         )
+        duplicates, unchecked = await check_other_runs(admin, change, choice)
+        harms = (*harms, *duplicates, *_misplacement_harms(choice))
         consumers = {
             target.topic.name: await read_consumers(context, target.topic) for target in choice.written_to
         }
@@ -238,6 +241,7 @@ class SendBackOperation(Operation[SendBack]):
                 *(text for topic in readers for text in remote_metadata_warnings(topic)),
                 *plan_text.plan_warnings(change, choice, readers),
                 *dict.fromkeys(text for _, warnings in consumers.values() for text in warnings),
+                *unchecked,
                 *_superseded_notes(choice),
                 *faults,
                 *_missing_cause_warnings(change, choice),
@@ -357,6 +361,19 @@ async def _scan_compacted(
     return scans, tuple(harms)
 
 
+def _misplacement_harms(choice: SendBackSelection) -> Iterator[Harm]:
+    """Yield a harm for each compacted target that may have a key in another partition than the guessed one."""
+    for target in choice.written_to:
+        name = target.topic.name
+        if target.is_compacted and target.has_unsampled_keys and (guessed := choice.guessed[name]):
+            text = (
+                f"{name} is compacted, and its partitioner is unknown, so "
+                f"{plan_text.format_dead_letter_count(guessed)} may go to another partition than the key's "
+                "current value, and leave that value in place. Name the partitioner with --partitioner."
+            )
+            yield Harm(HarmKind.MISPLACE_KEYS, text, name)
+
+
 def _superseded_notes(choice: SendBackSelection) -> Iterator[str]:
     if choice.superseded:
         yield f"Skipped to keep newer values: {plan_text.format_superseded(choice.superseded)}."
@@ -383,9 +400,14 @@ async def _select_dead_letters(
         ending = await check_batch_outcome(context.admin, sent.last)
         if ending in (BatchOutcome.OPEN, BatchOutcome.UNKNOWN):
             choice.broken_off = len(sent.last.record_ids), ending
+            choice.in_doubt = set(sent.last.record_ids)
         sent.resolve_pending(is_stored=ending is BatchOutcome.COMMITTED)
     choice.history = sent.by_target
     choice.lost = await find_lost_deliveries(context.admin, sent)
+    choice.receipts = {
+        target: [sent.receipt(target, one) for one in record_ids if (target, one) not in choice.lost]
+        for target, record_ids in sent.by_target.items()
+    }
     if change.only is not None:
         partition, offset = change.only
         spans = {partition: range(offset, offset + 1)} if offset in spans.get(partition, ()) else {}

@@ -37,7 +37,7 @@ class Transaction:
     timeout_s: float
     """The time after which the coordinator aborts the transaction."""
     started_at: float | None
-    """The start time in seconds since the epoch, or None if no transaction is open."""
+    """The start of the latest transaction in seconds since the epoch, or None if this producer has begun none."""
     partitions: frozenset[tuple[str, int]] = frozenset()
     """The partitions that still await a marker. Kafka omits topics that the principal may not describe."""
 

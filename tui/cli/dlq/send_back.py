@@ -28,9 +28,8 @@ def send_back(target: ConnectionConfig, given: dict[str, Any]) -> None:
     as_json = given.pop("as_json")
     confirmed = given.pop(CONFIRMED)
     operation = OPERATIONS_BY_NAME["send-back"]
-    change = operation.build_change(
-        parse_field_values(operation, given) | {"replaces_newer": confirmed is not None}
-    )
+    replaces_newer = HarmKind.REPLACE_NEWER_VALUES.clause in (confirmed or "")
+    change = operation.build_change(parse_field_values(operation, given) | {"replaces_newer": replaces_newer})
     operation.check(change)
     run_command(lambda: _send_back(target, change, confirmed, executes=executes, as_json=as_json))
 
