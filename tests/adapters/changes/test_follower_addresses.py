@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from tests.adapters.changes.test_backups import Forwarded
+from tests.adapters.changes.forwarded_cluster import Forwarded
 from tests.support.virtual_time import run_virtual
 
 
