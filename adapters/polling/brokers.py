@@ -12,7 +12,6 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.connections.pool import AnyLink, NodeLink
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.describe_cluster import (
@@ -289,7 +288,7 @@ class BrokersPoller(Poller):
         try:
             await asyncio.wait([task])
         except asyncio.CancelledError:
-            if not isinstance(link, AnyLink | NodeLink) or link.address is None:
+            if link.address is None:
                 task.cancel()  # It is still choosing a broker, and the next poll would wait for that.
             raise
         return task.result()
