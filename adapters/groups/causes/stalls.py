@@ -60,18 +60,19 @@ def last_member_left_at(facts: GroupFacts) -> float | None:
 
 def uses_manual_assignment(facts: GroupFacts) -> bool:
     """Return whether a consumer commits for the group without joining it, and so assigns partitions manually."""
+    if facts.commits_without_members:
+        return True
     gone_at = last_member_left_at(facts)
-    read_at = max(
-        (
-            part.moved_at
-            for part in facts.partitions
-            if part.moves and part.stalled_since(facts.now) is not None
-        ),
-        default=None,
+    return gone_at is not None and any(
+        _has_read_since(part, gone_at + _SAME_COMMIT_S) and part.stalled_since(facts.now) is not None
+        for part in facts.partitions
     )
-    return facts.commits_without_members or (
-        gone_at is not None and read_at is not None and read_at > gone_at + _SAME_COMMIT_S
-    )
+
+
+def _has_read_since(part: PartitionFacts, since: float) -> bool:
+    """Return whether the offset has advanced from one commit to the next. A single commit may be an offset reset."""
+    offsets = [move.offset for move in part.moves if move.at > since]
+    return len(offsets) > 1 and offsets[-1] > offsets[-2]
 
 
 def partitions_by_member(facts: GroupFacts) -> Iterable[list[PartitionFacts]]:

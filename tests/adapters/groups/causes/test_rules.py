@@ -27,6 +27,7 @@ from ktui.adapters.groups.causes.finding import (
 )
 from ktui.adapters.groups.causes.inconclusive import is_inconclusive
 from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.causes.stalls import uses_manual_assignment
 from tests.adapters.groups.causes.fact_builders import (
     NOW,
     TOPIC,
@@ -432,3 +433,20 @@ def test_lag_is_blamed_on_a_transaction_only_after_it_is_seen_to_stay_open() -> 
     waits = part(end=90, committed=50, transaction=open_one, held_s=1.0)
     assert (diagnose_lag(group(waits)), is_inconclusive(group(waits))) == ((), True)
     assert [str(one.cause) for one in diagnose_lag(group(replace(waits, held_s=5.0)))] == ["open-transaction"]
+
+
+@pytest.mark.parametrize(
+    ("offsets", "is_manual"),
+    [
+        pytest.param((295,), False, id="rewound"),
+        pytest.param((301,), False, id="one record skipped"),
+        pytest.param((305, 300), False, id="reset and undone"),
+        pytest.param((302, 305), True, id="consumed"),
+    ],
+)
+def test_offset_reset_is_not_taken_for_a_consumer_without_membership(offsets, is_manual) -> None:
+    left = rosters(["a1"], [])
+    later = (OffsetMove(left[-1].at + 3 * number, offset) for number, offset in enumerate(offsets, 1))
+    moves = (OffsetMove(left[0].at, 300), *later)
+    waiting = part(end=310, moves=moves, unread=unread(offsets[-1], 600), owner=None)
+    assert uses_manual_assignment(group(waiting, rosters=left)) is is_manual
