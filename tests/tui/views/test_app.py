@@ -374,3 +374,10 @@ async def test_choosing_partitions_in_the_command_palette_opens_the_partitions_s
         await ui.until(lambda: "list partitions with their leader and ISR" in ui.text)
         await ui.press("enter")
         await ui.until(lambda: ui.lines[2].startswith("Partitions  30"))
+
+
+@pytest.mark.parametrize(("bound", "pressed"), [("f5", "f5"), ("f5,%", "percent_sign")])
+async def test_command_without_a_default_key_can_be_bound(bound: str, pressed: str) -> None:
+    async with console(small(), keymap={"reassignments": bound}) as ui:
+        await ui.press(pressed)
+        await ui.until(lambda: ui.app.page_stack.here.screen == "reassignments")
