@@ -113,7 +113,7 @@ def find_sandbox_with_node(options: SandboxOptions, node: str, progress: Progres
         sandbox for sandbox in running if node in {node_status.name for node_status in sandbox.status().nodes}
     ] or running
     if not candidates:
-        raise click.UsageError("no sandbox found. Start one with `ktui sandbox up`")
+        raise click.UsageError("no sandbox found. Start one with `ktui sandbox up`, or pass its --data-dir")
     if len(candidates) > 1:
         raise click.UsageError(
             f"two sandboxes have a node named {node}. Select a sandbox with --mode kraft or --mode zookeeper"
