@@ -26,10 +26,20 @@ CENTRE = sorted(
 )
 OF_ALL = {"resources.cluster", "resources.topics", "overview", "problems", "events", "topic", "topics"}
 """Shared by all resource types: the cluster as a whole, and the selected topic."""
-LISTS = {"actions/permissions.py", "views/keys.py", "views/object_keys.py", "views/choices.py"}
-"""Files that must list every type: the permissions page, the order of the key bar, and the keys that types share."""
-KNOWN = {"console/state.py": {".connectors", ".ConnectorsSnapshot"}, "actions/selection.py": {"partitions"}}
-"""False matches: a field of the cluster state, and a change field named like a screen."""
+LISTS = {
+    "actions/permissions.py",
+    "actions/older_names.py",
+    "views/keys.py",
+    "views/object_keys.py",
+    "views/choices.py",
+}
+"""Files that must list every type: the permissions, the older names, the key bar's order, and the shared keys."""
+KNOWN = {
+    "console/state.py": {".connectors", ".ConnectorsSnapshot"},
+    "actions/selection.py": {"partitions"},
+    "views/view.py": {"reassignments"},
+}
+"""False matches: a field of the cluster state, and a change field and a read that are named like screens."""
 
 
 def names_in(path: Path) -> set[str]:

@@ -32,9 +32,11 @@ def task(number: int, state: str = "RUNNING", since: float | None = 500.0) -> Co
 
 
 def problem(
-    state: str, *tasks: ConnectorTask, gone: tuple[str, ...] = (), since: float | None = 500.0
+    state: str, *tasks: ConnectorTask, departed_workers: tuple[str, ...] = (), since: float | None = 500.0
 ) -> Problem:
-    connector = Connector("files", "sink", state, "w:8083", tasks, departed_workers=gone, since=since)
+    connector = Connector(
+        "files", "sink", state, "w:8083", tasks, departed_workers=departed_workers, since=since
+    )
     (found,) = connector_problems(ConnectorsSnapshot((connector,)), NOW)
     return found
 
