@@ -27,7 +27,7 @@ from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.adapters.connectors.worker import ConnectWorker
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.adapters.changes.in_memory_groups import READ
+from tests.adapters.changes.scenarios import READ
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
 from tests.integration.review_helpers import DAY_S, Writer

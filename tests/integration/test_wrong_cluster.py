@@ -34,7 +34,7 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import HOST, SandboxMode, SandboxSpec
 from tests.adapters.changes.examples import EXAMPLES
-from tests.adapters.changes.in_memory_dead_letters import DLQ
+from tests.adapters.changes.scenarios import DLQ
 from tests.integration.keyboard_steps import go, has, submit_form
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.backups import FORMAT_1

@@ -1,4 +1,4 @@
-"""Fixtures that run changes against an in-memory cluster."""
+"""Fixtures that run changes against a simulated cluster."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ import pytest
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 
 @pytest.fixture
-def admin() -> FakeAdmin:
-    return FakeAdmin()
+def cluster() -> SimulatedCluster:
+    return SimulatedCluster()
 
 
 @pytest.fixture
@@ -24,10 +24,10 @@ def paths(tmp_path: Path) -> ChangePaths:
 
 
 @pytest.fixture
-def operator_of(admin: FakeAdmin, paths: ChangePaths) -> Callable[..., ChangeExecutor]:
+def operator_of(cluster: SimulatedCluster, paths: ChangePaths) -> Callable[..., ChangeExecutor]:
     def make(target: ConnectionConfig | None = None) -> ChangeExecutor:
         return ChangeExecutor(
-            admin, target or ConnectionConfig(), paths=paths, patience=WaitPolicy(0.3, 0.005)
+            cluster.admin, target or ConnectionConfig(), paths=paths, patience=WaitPolicy(0.3, 0.005)
         )
 
     return make

@@ -65,88 +65,53 @@ from ktui.adapters.common.state_directory import (
 from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.adapters.placement.model import Move, PlacementPlan
 from ktui.adapters.records.writing.new_records import NewRecord, NewRecords
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
-from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_dead_letters
-from tests.adapters.changes.in_memory_features import InMemoryFeatures
-from tests.adapters.changes.in_memory_groups import READ, with_groups
-from tests.adapters.changes.in_memory_incidents import InMemoryLoggers, with_offline_orders
-from tests.adapters.changes.in_memory_quorum import InMemoryQuorum
-from tests.adapters.changes.in_memory_quotas import InMemoryQuotas
-from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
-from tests.adapters.changes.in_memory_users import NEW, with_users
+from tests.adapters.changes.scenarios import (
+    DLQ,
+    READ,
+    with_combined_nodes,
+    with_dead_letters,
+    with_groups,
+    with_offline_orders,
+    with_orders,
+    with_quorum,
+    with_quotas,
+    with_transactions,
+    with_users,
+)
 from tests.support.backups import FORMAT_1
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.users import NEW
 
 INTERNAL = "__consumer_offsets"
 
 
-def _no_setup(admin: FakeAdmin) -> None:
-    del admin
+def _no_setup(cluster: SimulatedCluster) -> None:
+    del cluster
 
 
-def _orders(admin: FakeAdmin) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin)
+def _moving(cluster: SimulatedCluster) -> None:
+    with_orders(cluster)
+    cluster.put("orders", ((1, 2), (2, 3)), leaders=(2, 2))
+    cluster.put(INTERNAL, ((1, 2),))
+    cluster.fill()
+    cluster.moving = {("orders", 0): ((3,), (1,)), (INTERNAL, 0): ((3,), (1,))}
 
 
-def _moving(admin: FakeAdmin) -> None:
-    _orders(admin)
-    admin.put("orders", ((1, 2), (2, 3)), leaders=(2, 2))
-    admin.put(INTERNAL, ((1, 2),))
-    InMemoryCluster(admin).moving = {("orders", 0): ((3,), (1,)), (INTERNAL, 0): ((3,), (1,))}
+def _throttled(cluster: SimulatedCluster) -> None:
+    with_orders(cluster)
+    cluster.broker_configs = {"1": {"leader.replication.throttled.rate": "1000"}}
 
 
-def _throttled(admin: FakeAdmin) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin).brokers = {"1": {"leader.replication.throttled.rate": "1000"}}
+def _two_groups(cluster: SimulatedCluster) -> None:
+    with_groups(cluster)
+    cluster.groups["audit"] = dict(cluster.groups["billing"])
 
 
-def _two_groups(admin: FakeAdmin) -> None:
-    groups = with_groups(admin)
-    groups.offsets["audit"] = dict(groups.offsets["billing"])
-
-
-def _groups(admin: FakeAdmin) -> None:
-    with_groups(admin)
-
-
-def _offline(admin: FakeAdmin) -> None:
-    with_offline_orders(admin)
-
-
-def _loggers(admin: FakeAdmin) -> None:
-    InMemoryLoggers(admin)
-
-
-def _quotas(admin: FakeAdmin) -> None:
-    InMemoryQuotas(admin)
-
-
-def _dead_letters(admin: FakeAdmin) -> None:
-    with_dead_letters(admin)
-
-
-def _restorable(admin: FakeAdmin) -> None:
-    InMemoryCluster(admin, topics={"orders": {"retention.ms": "-1"}})
-    InMemoryDeadLetters(admin).make("orders", 3)
-
-
-def _features(admin: FakeAdmin) -> None:
-    InMemoryFeatures(admin)
-
-
-def _quorum(admin: FakeAdmin) -> None:
-    InMemoryQuorum(admin)
-
-
-def _users(admin: FakeAdmin) -> None:
-    with_users(admin)
-
-
-def _transactions(admin: FakeAdmin) -> None:
-    InMemoryTransactions(admin)
+def _restorable(cluster: SimulatedCluster) -> None:
+    cluster.configs |= {"orders": {"retention.ms": "-1"}}
+    cluster.put("orders", ((1,),) * 3)
 
 
 def _alter_retention(*names: str) -> AlterConfigs:
@@ -158,9 +123,9 @@ CONFIG = {"connector.class": Secret("S3Sink"), "password": Secret("hunter2")}
 REGISTRY = FakeRegistry()
 
 
-def _connector(state: str | None) -> Callable[[FakeAdmin], None]:
-    def prepare(admin: FakeAdmin) -> None:
-        CONNECT.reset_for(admin, state)
+def _connector(state: str | None) -> Callable[[SimulatedCluster], None]:
+    def prepare(cluster: SimulatedCluster) -> None:
+        CONNECT.reset_for(cluster, state)
 
     return prepare
 
@@ -170,20 +135,20 @@ JOURNAL = MoveJournal.create(Path(), "cluster-a", MOVES, BatchSettings(5_000_000
 """A run that is saved when it is first opened. Each example that uses it resets it to a directory of its own."""
 
 
-def _balanceable(admin: FakeAdmin) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin, disk_bytes=1_000_000)
+def _balanceable(cluster: SimulatedCluster) -> None:
+    with_orders(cluster)
+    cluster.disk_bytes = 1_000_000
 
 
-def _unfinished_balance(admin: FakeAdmin) -> None:
-    _balanceable(admin)
+def _unfinished_balance(cluster: SimulatedCluster) -> None:
+    _balanceable(cluster)
     directory = default_state_directory() / uuid4().hex
-    vars(JOURNAL).update(vars(MoveJournal.create(directory, admin.cluster_id, MOVES, JOURNAL.settings)))
+    vars(JOURNAL).update(vars(MoveJournal.create(directory, cluster.cluster_id, MOVES, JOURNAL.settings)))
 
 
-def _started_balance(admin: FakeAdmin) -> None:
-    _unfinished_balance(admin)
-    InMemoryCluster(admin).moving = {("orders", 0): ((3,), (1,))}
+def _started_balance(cluster: SimulatedCluster) -> None:
+    _unfinished_balance(cluster)
+    cluster.moving = {("orders", 0): ((3,), (1,))}
     JOURNAL.set_state(("orders", 0), MoveState.RUNNING)
     JOURNAL.path.parent.mkdir(parents=True)
     JOURNAL.path.write_bytes(encode_journal(JOURNAL, encode_moves(MOVES)))
@@ -194,7 +159,7 @@ class Example:
     """A change that passes every guard, and the cluster that it applies to."""
 
     change: Change
-    prepare: Callable[[FakeAdmin], None] = _orders
+    prepare: Callable[[SimulatedCluster], object] = with_orders
     internal: Change | None = None
     """The same change on an internal topic, if the change concerns topics."""
     modes: tuple[Mode, ...] = (Mode.KRAFT, Mode.ZOOKEEPER)
@@ -229,8 +194,10 @@ EXAMPLES: dict[str, Example] = {
     ),
     "delete-records": Example(DeleteRecords("orders", 5), internal=DeleteRecords(INTERNAL, 5)),
     "elect-leaders": Example(ElectLeaders({"orders": (0,)}), _moving, ElectLeaders({INTERNAL: (0,)})),
-    "elect-unclean": Example(ElectUnclean("orders"), _offline, ElectUnclean("__transaction_state")),
-    "set-log-level": Example(SetLogLevel(1, "kafka.log", "DEBUG"), _loggers),
+    "elect-unclean": Example(
+        ElectUnclean("orders"), with_offline_orders, ElectUnclean("__transaction_state")
+    ),
+    "set-log-level": Example(SetLogLevel(1, "kafka.log", "DEBUG"), _no_setup),
     "reassign": Example(Reassign({("orders", 0): (2, 3)}), internal=Reassign({(INTERNAL, 0): (2, 3)})),
     "cancel-reassignment": Example(
         CancelReassignment({"orders": (0,)}), _moving, CancelReassignment({INTERNAL: (0,)})
@@ -239,24 +206,24 @@ EXAMPLES: dict[str, Example] = {
     "resume-balance": Example(ResumeBalance(journal=JOURNAL), _unfinished_balance),
     "cancel-balance": Example(CancelBalance(JOURNAL), _started_balance),
     "clear-throttle": Example(ClearThrottle(), _throttled),
-    "reset-offsets": Example(ResetOffsets("billing", ResetTarget.EARLIEST), _groups),
-    "delete-group": Example(DeleteGroup("billing"), _groups),
+    "reset-offsets": Example(ResetOffsets("billing", ResetTarget.EARLIEST), with_groups),
+    "delete-group": Example(DeleteGroup("billing"), with_groups),
     "delete-groups": Example(DeleteGroups((DeleteGroup("billing"), DeleteGroup("audit"))), _two_groups),
-    "delete-group-offsets": Example(DeleteGroupOffsets("billing", ("orders",)), _groups),
+    "delete-group-offsets": Example(DeleteGroupOffsets("billing", ("orders",)), with_groups),
     "abort-transaction": Example(
-        AbortTransaction("orders", 0, 12), _transactions, AbortTransaction(INTERNAL, 0, 3)
+        AbortTransaction("orders", 0, 12), with_transactions, AbortTransaction(INTERNAL, 0, 3)
     ),
-    "fence-producer": Example(FenceProducer("payer"), _transactions),
-    "create-acls": Example(CreateAcls((replace(READ, operation="Write"),)), _groups),
-    "delete-acls": Example(DeleteAcls((READ,)), _groups),
-    "set-quota": Example(SetQuota({"user": "alice"}, {"consumer_byte_rate": 5e6}), _quotas),
-    "delete-quota": Example(DeleteQuota({"user": "alice"}), _quotas),
-    "set-user": Example(SetUser("bob", password=Secret(NEW)), _users),
-    "delete-user": Example(DeleteUser("ann"), _users),
+    "fence-producer": Example(FenceProducer("payer"), with_transactions),
+    "create-acls": Example(CreateAcls((replace(READ, operation="Write"),)), with_groups),
+    "delete-acls": Example(DeleteAcls((READ,)), with_groups),
+    "set-quota": Example(SetQuota({"user": "alice"}, {"consumer_byte_rate": 5e6}), with_quotas),
+    "delete-quota": Example(DeleteQuota({"user": "alice"}), with_quotas),
+    "set-user": Example(SetUser("bob", password=Secret(NEW)), with_users),
+    "delete-user": Example(DeleteUser("ann"), with_users),
     "unregister-broker": Example(UnregisterBroker(9), modes=(Mode.KRAFT,)),
-    "add-voter": Example(AddVoter(104), _quorum, modes=(Mode.KRAFT,)),
-    "remove-voter": Example(RemoveVoter(103), _quorum, modes=(Mode.KRAFT,)),
-    "finalize-upgrade": Example(FinalizeUpgrade("4.4"), _features, modes=(Mode.KRAFT,)),
+    "add-voter": Example(AddVoter(104), with_quorum, modes=(Mode.KRAFT,)),
+    "remove-voter": Example(RemoveVoter(103), with_quorum, modes=(Mode.KRAFT,)),
+    "finalize-upgrade": Example(FinalizeUpgrade("4.4"), with_combined_nodes, modes=(Mode.KRAFT,)),
     "restart-connector": Example(RestartConnector(CONNECT, "to-s3"), _connector("FAILED")),
     "pause-connector": Example(PauseConnector(CONNECT, "to-s3"), _connector("RUNNING")),
     "resume-connector": Example(ResumeConnector(CONNECT, "to-s3"), _connector("PAUSED")),
@@ -276,10 +243,10 @@ EXAMPLES: dict[str, Example] = {
     "set-compatibility": Example(SetCompatibility(REGISTRY, "orders-value", "FULL"), REGISTRY.reset_for),
     "delete-schema": Example(DeleteSchema(REGISTRY, "orders-value", for_good=True), REGISTRY.reset_for),
     "send-back": Example(
-        SendBack(DLQ, rate=8, to="orders", wait_s=0), _dead_letters, SendBack(DLQ, to=INTERNAL)
+        SendBack(DLQ, rate=8, to="orders", wait_s=0), with_dead_letters, SendBack(DLQ, to=INTERNAL)
     ),
     "produce": Example(
-        Produce("orders", Given(NewRecord(b"v"))),
+        Produce("orders", Given(NewRecord(b"v", partition=0))),
         internal=Produce("__consumer_offsets", Given(NewRecord(b"v"))),
     ),
 }

@@ -1,4 +1,4 @@
-"""An in-memory schema registry with one subject. Its changes count as sent to the cluster."""
+"""An in-memory schema registry with one subject. Its changes call the cluster's `on_change`."""
 
 from __future__ import annotations
 
@@ -13,20 +13,21 @@ from ktui.adapters.schemas.subjects import (
     SubjectVersion,
     VersionExtras,
 )
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 
 class FakeRegistry(SubjectRegistry):
     def __init__(self) -> None:
         super().__init__("http://registry:8081", 1)
         del self._client  # A method that is not faked must fail instead of connecting to that host.
-        self.reset_for(FakeAdmin())
+        self.reset_for(SimulatedCluster())
 
     def subject_config(self, name: str) -> SubjectConfig:
         return SubjectConfig(None, {})
 
-    def reset_for(self, admin: FakeAdmin) -> None:
-        self._admin = admin
+    def reset_for(self, cluster: SimulatedCluster) -> None:
+        self._cluster = cluster
+        self.sent: list[object] = []
         self._texts = ['"string"']
         self._is_deleted = False
         self._rules: dict[str | None, str | None] = {None: "BACKWARD"}
@@ -104,6 +105,6 @@ class FakeRegistry(SubjectRegistry):
         return ()
 
     def _record_change(self, *call_args: object) -> None:
-        self._admin.sent.append(call_args)
-        if self._admin.on_change is not None:
-            self._admin.on_change()
+        self.sent.append(call_args)
+        if self._cluster.on_change is not None:
+            self._cluster.on_change()

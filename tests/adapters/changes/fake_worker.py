@@ -1,4 +1,4 @@
-"""An in-memory Connect worker with one connector. Its changes count as sent to the cluster."""
+"""An in-memory Connect worker with one connector. Its changes call the cluster's `on_change`."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfi
 from ktui.adapters.connectors.model import Connector, ConnectorTask
 from ktui.adapters.connectors.offsets import SourceOffset, offsets_from_json, parse_offsets
 from ktui.adapters.connectors.worker import ConnectWorker, config_request_body
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 _AFTER = {"/pause": "PAUSED", "/stop": "STOPPED", "/offsets": "STOPPED"}
 
@@ -19,11 +19,12 @@ _AFTER = {"/pause": "PAUSED", "/stop": "STOPPED", "/offsets": "STOPPED"}
 class FakeWorker(ConnectWorker):
     def __init__(self) -> None:
         super().__init__(WebAddress("http://connect:8083"), timeout_s=1)
-        self.reset_for(FakeAdmin(), None)
+        self.reset_for(SimulatedCluster(), None)
 
-    def reset_for(self, admin: FakeAdmin, state: str | None) -> None:
+    def reset_for(self, cluster: SimulatedCluster, state: str | None) -> None:
         """Set the connector's state. None means that the connector does not exist."""
-        self._admin = admin
+        self._cluster = cluster
+        self.sent: list[object] = []
         self._state = state
         self._values = {"connector.class": "S3Sink", "topics": "orders"}
         self._offsets = {each.partition_text: each for each in parse_offsets(["orders:0=42"])}
@@ -58,9 +59,9 @@ class FakeWorker(ConnectWorker):
         await self.send("POST", name, "/config", config_request_body(values))
 
     async def send(self, method: str, name: str, action: str = "", sent: Secret | None = None) -> None:
-        self._admin.sent.append((method, name, action))
-        if self._admin.on_change is not None:
-            self._admin.on_change()
+        self.sent.append((method, name, action))
+        if self._cluster.on_change is not None:
+            self._cluster.on_change()
         body = {} if sent is None else json.loads(sent.reveal())
         if action == "/config":
             self._values = body

@@ -1,4 +1,4 @@
-"""Fills a fake topic with keyed records."""
+"""Fills a simulated topic with keyed records."""
 
 from __future__ import annotations
 
@@ -6,9 +6,7 @@ from collections.abc import Callable
 
 from aiokafka.partitioner import murmur2
 
-from ktui.adapters.client.connections.codec import ApiKey
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 KEYS = [b"k%d" % number for number in range(30)]
 
@@ -18,16 +16,13 @@ def java(key: bytes) -> int:
 
 
 def fill(
-    admin: FakeAdmin,
+    cluster: SimulatedCluster,
     place: Callable[[bytes], int],
     policy: str = "compact",
     keys: int = 30,
     topic: str = "users",
 ) -> None:
-    logs = InMemoryDeadLetters(admin)
-    logs.make(topic, 6)
+    cluster.put(topic, ((1,),) * 6)
     for key in KEYS[:keys]:
-        logs.put((topic, place(key) % 6), key, b"v")
-    configs = [{"name": "cleanup.policy", "value": policy}]
-    result = {"resource_type": 2, "resource_name": topic, "configs": configs}
-    admin.link.set_handler(ApiKey.DESCRIBE_CONFIGS, lambda _: {"results": [result]})
+        cluster.append((topic, place(key) % 6), key, b"v")
+    cluster.configs[topic]["cleanup.policy"] = policy

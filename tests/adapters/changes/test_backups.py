@@ -19,7 +19,7 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.common.errors import AdapterError, GuardError, RequestError
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.forwarded_cluster import Forwarded
-from tests.adapters.changes.in_memory_cluster import with_orders
+from tests.adapters.changes.scenarios import with_orders
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.partition import PRODUCER_ID
 from tests.support.virtual_time import run_virtual
@@ -27,10 +27,10 @@ from tests.support.virtual_time import run_virtual
 
 @pytest.mark.parametrize("fault", [None, "file", "read-only", "no search permission", "full"])
 async def test_plan_refuses_a_directory_that_cannot_hold_the_backup(
-    admin, operator_of, tmp_path, monkeypatch, fault
+    cluster, operator_of, tmp_path, monkeypatch, fault
 ) -> None:
-    with_orders(admin)
-    admin.size = 1 << 60 if fault == "full" else None
+    with_orders(cluster)
+    cluster.edit("orders", size=1 << 60 if fault == "full" else None)
     denied = {"read-only": os.W_OK, "no search permission": os.X_OK}.get(fault, 0)
     monkeypatch.setattr(os, "access", lambda _, mode: not mode & denied)  # Root may access any directory.
     if fault == "file":

@@ -11,7 +11,7 @@ from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.common.errors import NoResponseError, UnknownOutcomeError
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.patience import PATIENCE_S
 
 LOST = "The connection was lost."
@@ -30,7 +30,7 @@ async def outcome_after(lost: str | None, *reported: int | None) -> ChangeOutcom
         return now
 
     patience = WaitPolicy(PATIENCE_S if 5 in reported else 0.03, 0.001)
-    context = ApplyContext(FakeAdmin(), patience, 1.0, lambda progress: None)
+    context = ApplyContext(SimulatedCluster().admin, patience, 1.0, lambda progress: None)
     is_seen = await context.wait_for_proof(Proof(5, read))
     return evaluate_evidence(
         ChangeEvidence(lost, is_seen, done="It is 5.", unknown="Is it?", unconfirmed="Not yet.")

@@ -1,11 +1,11 @@
 from __future__ import annotations
 
 import asyncio
-from unittest.mock import AsyncMock
+from functools import partial
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import ConfirmKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
@@ -24,7 +24,9 @@ from ktui.adapters.changes.plan import (
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import TopicMap
@@ -41,9 +43,10 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.last_attempt import LastAttempt
 from ktui.adapters.common.running_work import running_work
 from tests.adapters.changes.audit_lines import Make, audit_lines, phases
-from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_groups import with_groups
+from tests.adapters.changes.scenarios import fail_topic_metadata, topic_changes, with_groups
+from tests.support.clusters.simulated.calls import Values
 from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import FIRST_ID, SECOND_ID
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import topic
 
@@ -54,14 +57,15 @@ def impact_of(plan: ChangePlan) -> TopicImpact:
 
 
 async def test_topic_creation_plan_shows_the_request_and_the_equivalent_shell_commands(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
+    cluster.properties["min.insync.replicas"] = "2"
     target = ConnectionConfig(
         bootstrap_servers=(Address("one", 9092),), command_config="my client.properties"
     )
     plan = await operator_of(target).plan(CreateTopic("orders", 6, 2, {"retention.ms": "1000"}))
     assert plan.request == "CreateTopics: orders, partitions 6, replication factor 2, retention.ms=1000"
-    assert plan.receiver == "broker 1 (one:9092)"
+    assert plan.receiver == "any broker, which forwards the request to the active controller"
     assert plan.command == (
         "ktui topic create orders --partitions 6 --replication-factor 2 --config retention.ms=1000 "
         "--bootstrap-server one:9092 --command-config 'my client.properties'"
@@ -79,33 +83,37 @@ async def test_topic_creation_plan_shows_the_request_and_the_equivalent_shell_co
     assert any("equals the replication factor" in warning for warning in plan.warnings)
     assert plan.refusals == ()
     assert plan.confirmation.kind is ConfirmKind.NONE
-    assert admin.sent == []
+    assert cluster.changes == []
     assert audit_lines(paths) == []
 
 
 async def test_topic_creation_plan_says_which_values_come_from_the_cluster_defaults(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     plan = await operator_of().plan(CreateTopic("orders"))
     assert plan.request == (
         "CreateTopics: orders, partitions from the cluster default (1), replication factor from the cluster "
         "default (3)"
     )
-    admin.broker_defaults = TopicDefaults()
+    cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
     plan = await operator_of().plan(CreateTopic("orders"))
     assert plan.request.endswith("replication factor from the cluster default")
     assert any("min.insync.replicas was not checked" in warning for warning in plan.warnings)
 
 
 async def test_create_topic_waits_until_every_partition_has_a_leader(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 3))
-    admin.on_change = lambda: asyncio.get_running_loop().call_later(
-        0.02, admin.put, "orders", ((1, 2, 3), (2, 3, 1))
-    )
-    admin.takes_effect = False
+
+    def create_without_leaders(request) -> Values:
+        response = cluster.serve(request)
+        cluster.edit("orders", leader=-1)
+        asyncio.get_running_loop().call_later(0.02, cluster.put, "orders", ((1, 2, 3), (2, 3, 1)))
+        return response
+
+    cluster.intercept(ApiKey.CREATE_TOPICS, create_without_leaders)
     stages: list[ChangeStage] = []
     outcome = await operator.apply(plan, report=lambda progress: stages.append(progress.stage))
     assert outcome.is_done
@@ -115,26 +123,30 @@ async def test_create_topic_waits_until_every_partition_has_a_leader(
 
 
 async def test_create_topic_is_incomplete_while_a_partition_has_no_leader(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 1))
-    admin.takes_effect = False
-    del admin.brokers[3]
-    admin.on_change = lambda: admin.put("orders", ((1,), (3,)), leaderless=(1,))
+    cluster.brokers.remove(3)
+    cluster.on_change = lambda: asyncio.get_running_loop().call_soon(
+        partial(cluster.put, "orders", ((1,), (3,)), leaderless=(1,))
+    )
     outcome = await operator.apply(plan)
     assert outcome.state is OutcomeState.INCOMPLETE
     assert "partition 1 has no leader (broker 3 is down or not on this listener)" in outcome.message
 
 
-async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmin, operator_of: Make) -> None:
+async def test_create_topic_succeeds_without_describe_permission(
+    cluster: SimulatedCluster, operator_of: Make
+) -> None:
     operator = operator_of()
-    admin.describe_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
+    cluster.hidden.add("orders")
     plan = await operator.plan(CreateTopic("orders", 2, 1))
     outcome = await operator.apply(plan)
     assert (outcome.state, outcome.message) == (OutcomeState.DONE, "Created orders.")
     assert "requires Describe" in outcome.notes[0]
-    admin.error = ConnectionLostError("it broke")
+    cluster.delete("orders")
+    cluster.drop_next_response(ApiKey.CREATE_TOPICS)
     with pytest.raises(
         UnknownOutcomeError,
         match="unknown whether orders was created: you are not authorized to describe the topic",
@@ -143,55 +155,55 @@ async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmi
 
 
 async def test_outcome_mentions_if_a_topic_change_has_not_yet_reached_all_brokers(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    admin.other_views = [None]
+    cluster.on_change = lambda: cluster.freeze(3)
     assert "not all brokers" in (await operator.apply(plan)).message
+    cluster.heal()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.other_views = [admin.topics["orders"]]
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.state is OutcomeState.QUEUED
     assert "some brokers still report it" in outcome.message
 
 
 async def test_invalid_or_existing_topic_name_is_refused_during_planning(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     operator = operator_of()
     with pytest.raises(ConfigError):
         await operator.plan(CreateTopic("a b"))
-    admin.put("orders", ((1,),))
+    cluster.put("orders", ((1,),))
     with pytest.raises(RequestError, match="already exists") as caught:
         await operator.plan(CreateTopic("orders"))
     assert caught.value.code == 36
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("a.b")]))
     with pytest.raises(RequestError, match=r"collides with existing topic a\.b"):
         await operator.plan(CreateTopic("a_b"))
-    assert admin.sent == []
+    assert cluster.changes == []
 
 
 async def test_assignment_to_an_unknown_broker_is_refused_in_zookeeper_mode(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     spec = CreateTopic("orders", assignment=((1, 77),))
     plan = await operator_of().plan(spec)
     assert any("broker 77 is not" in warning for warning in plan.warnings)
-    admin.mode = Mode.ZOOKEEPER
+    cluster.mode = Mode.ZOOKEEPER
     with pytest.raises(RequestError, match="broker 77 is not"):
         await operator_of().plan(spec)
 
 
 async def test_create_topic_is_refused_if_the_name_was_taken_after_planning(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    admin.put("orders", ((1,),), topic_id=SECOND_ID)
+    cluster.put("orders", ((1,),), topic_id=SECOND_ID)
     with pytest.raises(RequestError, match="already exists"):
         await operator.apply(plan)
-    assert admin.sent == []
+    assert cluster.changes == []
 
 
 @pytest.mark.parametrize(
@@ -225,11 +237,11 @@ async def test_create_topic_is_refused_if_the_name_was_taken_after_planning(
     ],
 )
 async def test_create_topics_errors_are_explained_the_same_way_in_dry_runs_and_real_runs(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, result: ChangeResult, part: str
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths, result: ChangeResult, part: str
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 5))
-    admin.answer = result
+    cluster.reject(ApiKey.CREATE_TOPICS, result.code, result.message, result.throttled_s)
     with pytest.raises(RequestError) as dry:
         await operator.validate(CreateTopic("orders", 1, 5))
     with pytest.raises(RequestError) as caught:
@@ -242,23 +254,20 @@ async def test_create_topics_errors_are_explained_the_same_way_in_dry_runs_and_r
 
 
 async def test_dry_run_fails_with_an_explanation_if_the_validation_request_times_out(
-    admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    async def time_out(*_: object, **__: object) -> ChangeResult:
-        raise ConnectionLostError("no response within 5 s")
-
-    monkeypatch.setattr(admin, "create", time_out)
+    cluster.intercept(ApiKey.CREATE_TOPICS, Mock(side_effect=ConnectionLostError("no response within 5 s")))
     with pytest.raises(ConnectionLostError, match=r"^Cannot validate the change: no response within 5 s$"):
         await operator_of().validate(CreateTopic("orders", 1, 1))
 
 
 async def test_dry_run_returns_the_partition_and_replica_counts_without_creating_the_topic(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
-    admin.answer = ChangeResult(partitions=6, replication_factor=3)
+    cluster.properties["num.partitions"] = "6"
     result = await operator_of(ConnectionConfig(is_read_only=True)).validate(CreateTopic("orders"))
     assert (result.partitions, result.replication_factor) == (6, 3)
-    assert admin.sent == []
+    assert cluster.changes == []
     assert audit_lines(paths) == []
 
 
@@ -273,40 +282,40 @@ async def test_dry_run_returns_the_partition_and_replica_counts_without_creating
     ],
 )
 async def test_topic_deletion_blocked_by_a_safety_check_is_recorded_in_the_audit_log(
-    admin: FakeAdmin,
+    cluster: SimulatedCluster,
     operator_of: Make,
     paths: ChangePaths,
     target: ConnectionConfig,
     typed: str | None,
     guard: GuardName,
 ) -> None:
-    admin.put("orders", ((1, 2),))
+    cluster.put("orders", ((1, 2),))
     operator = operator_of(target)
     plan = await operator.plan(DeleteTopic("orders"))
     assert bool(plan.refusals) == (guard is not GuardName.NAME)
     with pytest.raises(GuardError) as caught:
         await operator.apply(plan, typed=typed)
     assert caught.value.guard is guard
-    assert admin.sent == []
-    assert "orders" in admin.topics
+    assert cluster.changes == []
+    assert "orders" in cluster.topics
     assert phases(paths) == [("refused", "refused by a guard")]
     assert not paths.definitions.exists()
 
 
 async def test_topic_deletion_is_refused_if_the_cluster_id_changed_after_planning(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    admin.put("orders", ((1, 2),))
+    cluster.put("orders", ((1, 2),))
     operator = operator_of(ConnectionConfig(expect_cluster_id="cluster-a"))
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.cluster_id = "cluster-b"
+    cluster.cluster_id = "cluster-b"
     with pytest.raises(GuardError, match="cluster-b"):
         await operator.apply(plan, typed="orders")
-    assert admin.sent == []
+    assert cluster.changes == []
 
 
 async def test_create_topic_is_refused_if_the_audit_log_is_unwritable(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
     paths.audit.parent.parent.joinpath("state").write_text("in the way")
     operator = operator_of()
@@ -314,14 +323,15 @@ async def test_create_topic_is_refused_if_the_audit_log_is_unwritable(
     with pytest.raises(GuardError) as caught:
         await operator.apply(plan)
     assert caught.value.guard is GuardName.AUDIT
-    assert admin.sent == []
+    assert cluster.changes == []
 
 
 async def test_topic_is_deleted_by_id_and_its_definition_is_saved(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
-    admin.put("orders", ((1, 2), (2, 3)))
-    admin.configs["orders"] = {"retention.ms": "1000"}
+    cluster.put("orders", ((1, 2), (2, 3)))
+    cluster.configs["orders"] = {"retention.ms": "1000"}
+    cluster.edit("orders", size=2048)
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
     assert plan.confirmation.kind is ConfirmKind.NAME
@@ -334,7 +344,7 @@ async def test_topic_is_deleted_by_id_and_its_definition_is_saved(
     assert any("auto.create.topics.enable is true, so" in warning for warning in plan.warnings)
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.is_done
-    assert admin.sent == [DeleteTopic("orders", FIRST_ID)]
+    assert topic_changes(cluster) == [DeleteTopic("orders", FIRST_ID)]
     (saved_to,) = outcome.saved_to
     assert saved_to.stat().st_mode & 0o777 == 0o600
     assert load_definition(saved_to) == CreateTopic("orders", 2, 2, {"retention.ms": "1000"})
@@ -344,27 +354,27 @@ async def test_topic_is_deleted_by_id_and_its_definition_is_saved(
 
 
 async def test_topic_recreated_after_planning_is_not_deleted(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
-    admin.put("orders", ((1, 2),))
+    cluster.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.put("orders", ((1, 2),), topic_id=SECOND_ID)
+    cluster.put("orders", ((1, 2),), topic_id=SECOND_ID)
     with pytest.raises(RequestError, match=r"deleted and recreated .* was not changed"):
         await operator.apply(plan, typed="orders")
-    assert admin.topics["orders"].id == SECOND_ID
+    assert cluster.describe("orders").id == SECOND_ID
     assert list(paths.definitions.iterdir()) == []
 
 
 async def test_deletion_succeeds_with_a_notice_if_the_topic_is_immediately_recreated(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    admin.put("orders", ((1, 2),))
+    cluster.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.takes_effect = False
-    admin.on_change = lambda: asyncio.get_running_loop().call_later(
-        0.01, lambda: admin.put("orders", ((1,),), topic_id=SECOND_ID)
+    cluster.takes_effect = False
+    cluster.on_change = lambda: asyncio.get_running_loop().call_later(
+        0.01, lambda: cluster.put("orders", ((1,),), topic_id=SECOND_ID)
     )
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.is_done
@@ -385,12 +395,12 @@ async def test_deletion_succeeds_with_a_notice_if_the_topic_is_immediately_recre
     ],
 )
 async def test_failed_topic_deletion_explains_the_brokers_error_code(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, result: ChangeResult, part: str
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths, result: ChangeResult, part: str
 ) -> None:
-    admin.put("orders", ((1, 2),))
+    cluster.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.answer = result
+    cluster.reject(ApiKey.DELETE_TOPICS, result.code, result.message)
     with pytest.raises(RequestError) as caught:
         await operator.apply(plan, typed="orders")
     assert part in str(caught.value)
@@ -399,12 +409,14 @@ async def test_failed_topic_deletion_explains_the_brokers_error_code(
 
 @pytest.mark.parametrize("mark", [True, None])
 async def test_topic_deletion_is_reported_as_queued_if_a_broker_is_down_in_zookeeper_mode(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, mark: bool | None
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths, mark: bool | None
 ) -> None:
-    admin.mode = Mode.ZOOKEEPER
-    admin.put("orders", ((1, 2),))
-    del admin.brokers[2]
-    admin.marked["orders"] = mark
+    cluster.mode = Mode.ZOOKEEPER
+    cluster.put("orders", ((1, 2),))
+    cluster.brokers.remove(2)
+    cluster.marked_for_deletion.add("orders")
+    if mark is None:
+        cluster.reject(ApiKey.CREATE_TOPICS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
     assert any("Broker 2 is down. The deletion will be queued" in warning for warning in plan.warnings)
@@ -416,14 +428,14 @@ async def test_topic_deletion_is_reported_as_queued_if_a_broker_is_down_in_zooke
 
 
 async def test_zookeeper_topic_deletion_is_done_once_the_delete_topic_znode_is_gone(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    admin.mode = Mode.ZOOKEEPER
-    admin.put("orders", ((1, 2),))
-    admin.marked["orders"] = True
+    cluster.mode = Mode.ZOOKEEPER
+    cluster.put("orders", ((1, 2),))
+    cluster.marked_for_deletion.add("orders")
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.on_change = lambda: asyncio.get_running_loop().call_later(0.01, admin.marked.clear)
+    cluster.on_change = lambda: asyncio.get_running_loop().call_later(0.01, cluster.marked_for_deletion.clear)
     assert (await operator.apply(plan, typed="orders")).is_done
 
 
@@ -438,9 +450,9 @@ async def test_zookeeper_topic_deletion_is_done_once_the_delete_topic_znode_is_g
     ],
 )
 async def test_deletion_plan_warns_if_a_protected_topic_glob_was_mistakenly_written_as_a_regex(
-    admin: FakeAdmin, operator_of: Make, patterns: tuple[str, ...], warns: bool
+    cluster: SimulatedCluster, operator_of: Make, patterns: tuple[str, ...], warns: bool
 ) -> None:
-    admin.put("orders", ((1, 2),))
+    cluster.put("orders", ((1, 2),))
     plan = await operator_of(ConnectionConfig(protected_topics=patterns)).plan(DeleteTopic("orders"))
     warning = f"The pattern {patterns[0]!r} does not protect orders"
     assert any(each.startswith(warning) for each in plan.warnings) == warns
@@ -448,11 +460,11 @@ async def test_deletion_plan_warns_if_a_protected_topic_glob_was_mistakenly_writ
 
 @pytest.mark.parametrize("is_dry_run", [True, False])
 async def test_address_of_another_cluster_stops_planning_and_is_audited_unless_in_a_dry_run(
-    admin, paths, is_dry_run
+    cluster, paths, is_dry_run
 ) -> None:
     verify = AsyncMock(side_effect=[None, ClusterMismatchError("one:9092", "a", "b")])
     executor = ChangeExecutor(
-        admin, ConnectionConfig(is_dry_run=is_dry_run), paths=paths, verify_cluster=verify
+        cluster.admin, ConnectionConfig(is_dry_run=is_dry_run), paths=paths, verify_cluster=verify
     )
     assert (await executor.plan(CreateTopic("orders"))).cluster_id == "cluster-a"
     with pytest.raises(GuardError, match="belongs to cluster a"):
@@ -460,34 +472,34 @@ async def test_address_of_another_cluster_stops_planning_and_is_audited_unless_i
     assert len(audit_lines(paths)) == (not is_dry_run)
 
 
-async def test_final_check_that_reaches_another_cluster_refuses_the_change(admin, operator_of) -> None:
-    with_groups(admin)
+async def test_final_check_that_reaches_another_cluster_refuses_the_change(cluster, operator_of) -> None:
+    with_groups(cluster)
     plan = await operator_of().plan(DeleteRecords("orders", 5))
-    admin.describe_error = ClusterMismatchError("one:9092", "a", "b")
+    fail_topic_metadata(cluster, ClusterMismatchError("one:9092", "a", "b"))
     with pytest.raises(GuardError, match="belongs to cluster a"):
         await operator_of().apply(plan, typed="orders")
 
 
-async def test_topic_that_only_the_broker_calls_internal_is_not_deleted(admin, operator_of) -> None:
-    admin.put("orders", ((1,),), is_internal=True)
+async def test_topic_that_only_the_broker_calls_internal_is_not_deleted(cluster, operator_of) -> None:
+    cluster.put("orders", ((1,),), is_internal=True)
     plan = await operator_of().plan(DeleteTopic("orders"))
     assert [each.guard for each in plan.refusals] == [GuardName.INTERNAL]
     with pytest.raises(GuardError, match="internal"):
         await operator_of().apply(plan, typed="orders")
 
 
-async def test_topic_is_kept_if_its_definition_cannot_be_saved(admin, operator_of, paths) -> None:
-    admin.put("orders", ((1,),))
+async def test_topic_is_kept_if_its_definition_cannot_be_saved(cluster, operator_of, paths) -> None:
+    cluster.put("orders", ((1,),))
     paths.definitions.parent.mkdir()
     paths.definitions.touch()
     with pytest.raises(GuardError) as caught:
         await operator_of().apply(await operator_of().plan(DeleteTopic("orders")), typed="orders")
-    assert (caught.value.guard, admin.sent) == (GuardName.SAVE, [])
+    assert (caught.value.guard, topic_changes(cluster)) == (GuardName.SAVE, [])
 
 
-async def test_revert_ignores_the_lock_and_is_not_listed_as_running_work(admin, operator_of) -> None:
+async def test_revert_ignores_the_lock_and_is_not_listed_as_running_work(cluster, operator_of) -> None:
     listed = []
-    admin.on_change = lambda: listed.append(
+    cluster.on_change = lambda: listed.append(
         [(work.progress[:4], bool(work.last_attempt)) for work in running_work()]
     )
     await operator_of().apply(plan := await operator_of().plan(CreateTopic("orders")))
@@ -505,14 +517,14 @@ async def test_revert_ignores_the_lock_and_is_not_listed_as_running_work(admin, 
     ],
 )
 async def test_interruption_is_audited_by_the_stage_that_was_reached(
-    admin, operator_of, paths, monkeypatch, stages, audited, words
+    cluster, operator_of, paths, monkeypatch, stages, audited, words
 ) -> None:
     async def interrupted(_, context, *__):
         for stage in stages:
             context.report(ChangeProgress(ChangeStage(stage), ""))
         raise asyncio.CancelledError
 
-    admin.put("orders", ((1,),))
+    cluster.put("orders", ((1,),))
     monkeypatch.setattr(DeleteTopicOperation, "apply", interrupted)
     with pytest.raises(asyncio.CancelledError):
         await operator_of().apply(await operator_of().plan(DeleteTopic("orders")), typed="orders")
@@ -522,11 +534,11 @@ async def test_interruption_is_audited_by_the_stage_that_was_reached(
 
 @pytest.mark.parametrize("is_deleted", [True, False])
 async def test_interrupted_work_on_a_topic_is_forgotten_once_the_topic_is_gone(
-    admin, paths, is_deleted
+    cluster, paths, is_deleted
 ) -> None:
-    admin.put("orders", ((1,),))
-    executor = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0, 0))
-    admin.takes_effect = is_deleted
+    cluster.put("orders", ((1,),))
+    executor = ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0, 0))
+    cluster.takes_effect = is_deleted
     attempt = LastAttempt(executor.state_directory, "produce", "cluster-a", "topic", "orders")
     attempt.save("Interrupted.")
     await executor.apply(await executor.plan(DeleteTopic("orders")), typed="orders")
@@ -550,19 +562,16 @@ def test_change_is_not_planned_from_the_broker_list_of_a_stale_broker(monkeypatc
 
 @pytest.mark.parametrize(("change", "reads"), [(CreateTopic("new"), 1), (DeleteRecords("orders", 5), 0)])
 async def test_only_a_cheap_recheck_shares_the_round_trip_of_the_guards(
-    admin, operator_of, change, reads
+    cluster, operator_of, change, reads
 ) -> None:
-    async def identify_another_cluster():
-        await asyncio.sleep(0)
-        return await FakeAdmin(cluster_id="other").identity()
-
-    with_groups(admin)
+    with_groups(cluster)
     plan = await operator_of().plan(change)
-    admin.topic = AsyncMock(wraps=admin.topic)
-    admin.identity = identify_another_cluster
+    cluster.admin.topic = AsyncMock(wraps=cluster.admin.topic)
+    cluster.cluster_id = "other"
+    cluster.admin.topic = AsyncMock(wraps=cluster.admin.topic)
     with pytest.raises(GuardError):
         await operator_of().apply(plan, typed="orders")
-    assert admin.topic.call_count == reads
+    assert cluster.admin.topic.call_count == reads
 
 
 async def test_plan_begins_with_the_reminder_of_an_interrupted_attempt(operator_of) -> None:
@@ -571,8 +580,8 @@ async def test_plan_begins_with_the_reminder_of_an_interrupted_attempt(operator_
     assert (await operator_of().plan(CreateTopic("orders"))).warnings[0] == attempt.reminder()
 
 
-async def test_outcome_of_a_reassignment_has_its_rollback_command(admin, operator_of) -> None:
-    with_groups(admin)
+async def test_outcome_of_a_reassignment_has_its_rollback_command(cluster, operator_of) -> None:
+    with_groups(cluster)
     outcome = await operator_of().apply(
         await operator_of().plan(Reassign({("orders", 0): (2, 1)})), typed="yes"
     )

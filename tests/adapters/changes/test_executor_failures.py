@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import asyncio
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -12,26 +13,28 @@ from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectError,
-    ConnectionLostError,
     ConnectStep,
     FailureKind,
     UnknownOutcomeError,
 )
 from tests.adapters.changes.audit_lines import Make, phases
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
+from tests.support.clusters.simulated.calls import with_error
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+
+REFUSE = Mock(side_effect=ConnectError("one:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED))
 
 
 async def test_create_topic_is_done_if_the_topic_exists_after_a_lost_connection(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
-    admin.error = ConnectionLostError("one:9092 closed the connection")
+    cluster.drop_next_response(ApiKey.CREATE_TOPICS)
     stages: list[ChangeProgress] = []
     outcome = await operator.apply(plan, report=stages.append)
     assert outcome.is_done
@@ -42,73 +45,70 @@ async def test_create_topic_is_done_if_the_topic_exists_after_a_lost_connection(
 
 
 async def test_topic_creation_outcome_is_unknown_if_the_topic_is_absent_after_a_lost_connection(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
-    admin.error = ConnectionLostError("gone")
-    admin.takes_effect = False
+    cluster.drop_next_response(ApiKey.CREATE_TOPICS)
+    cluster.takes_effect = False
     with pytest.raises(UnknownOutcomeError, match="is unknown"):
         await operator.apply(plan)
     assert phases(paths)[-1] == ("result", "unknown")
 
 
 async def test_topic_creation_outcome_is_unknown_if_the_partition_count_differs_after_a_disconnect(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
-    admin.error = ConnectionLostError("gone")
-    admin.takes_effect = False
-    admin.on_change = lambda: admin.put("orders", ((1,),))
+    cluster.drop_next_response(ApiKey.CREATE_TOPICS)
+    cluster.on_change = lambda: cluster.put("orders", ((1,),))
     with pytest.raises(UnknownOutcomeError, match="without the requested partitions"):
         await operator.apply(plan)
 
 
 async def test_topic_deletion_succeeds_after_a_lost_connection_only_if_the_topic_is_gone(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    admin.put("orders", ((1, 2),))
+    cluster.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.error = ConnectionLostError("gone")
-    admin.takes_effect = False
+    cluster.disconnects_after = {ApiKey.DELETE_TOPICS}
+    cluster.takes_effect = False
     with pytest.raises(UnknownOutcomeError, match="still report it"):
         await operator.apply(plan, typed="orders")
-    admin.takes_effect = True
+    cluster.takes_effect = True
     assert (await operator.apply(plan, typed="orders")).is_done
 
 
 async def test_topic_creation_succeeds_if_the_topic_exists_after_a_controller_timeout(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    admin.answer = ChangeResult(7)
-    admin.on_change = lambda: admin.put("orders", ((1,),))
+    cluster.intercept(
+        ApiKey.CREATE_TOPICS, lambda request: with_error(ApiKey.CREATE_TOPICS, cluster.serve(request), 7)
+    )
     outcome = await operator.apply(plan)
     assert outcome.is_done
     assert "did not finish before the request timed out" in outcome.notes[0]
 
 
 async def test_change_is_audited_as_not_sent_if_the_connection_is_refused(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    admin.error = ConnectError("one:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
-    admin.takes_effect = False
+    cluster.intercept(ApiKey.CREATE_TOPICS, REFUSE)
     with pytest.raises(ConnectError):
         await operator.apply(plan)
     assert phases(paths)[-1] == ("result", "not sent")
 
 
 async def test_topic_deletion_error_lists_all_required_permissions_if_describe_is_denied(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    admin.describe_error = AuthorizationError(
-        29, "TOPIC_AUTHORIZATION_FAILED", "needs Describe on topic orders"
-    )
+    cluster.hidden.add("orders")
     with pytest.raises(
         AuthorizationError,
         match=r"^needs Describe on topic orders\. To delete a topic, you need "
@@ -118,26 +118,25 @@ async def test_topic_deletion_error_lists_all_required_permissions_if_describe_i
 
 
 async def test_saved_topic_definition_is_discarded_if_the_delete_request_was_never_sent(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
-    admin.put("orders", ((1,),))
+    cluster.put("orders", ((1,),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.error = ConnectError("one:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
-    admin.takes_effect = False
+    cluster.intercept(ApiKey.DELETE_TOPICS, REFUSE)
     with pytest.raises(ConnectError):
         await operator.apply(plan, typed="orders")
     assert list(paths.definitions.iterdir()) == []
 
 
 async def test_audit_log_records_an_unknown_outcome_if_a_change_is_interrupted_after_sending(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    admin.takes_effect = False
+    cluster.takes_effect = False
     sent = asyncio.Event()
-    admin.on_change = sent.set
+    cluster.on_change = sent.set
     reports: list[ChangeProgress] = []
     task = asyncio.create_task(operator.apply(plan, report=reports.append))
     await sent.wait()
@@ -158,7 +157,7 @@ def test_interrupted_deletion_is_reported_as_unknown_only_if_the_request_was_alr
 
 
 async def test_change_succeeds_with_a_notice_if_its_result_cannot_be_written_to_the_audit_log(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+    cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
@@ -167,7 +166,7 @@ async def test_change_succeeds_with_a_notice_if_its_result_cannot_be_written_to_
         paths.audit.unlink()
         Path(paths.audit).mkdir()
 
-    admin.on_change = break_audit
+    cluster.on_change = break_audit
     outcome = await operator.apply(plan)
     assert outcome.is_done
     assert "could not be written to the audit log" in outcome.notes[-1]
@@ -181,19 +180,18 @@ async def test_change_succeeds_with_a_notice_if_its_result_cannot_be_written_to_
     ],
 )
 async def test_connection_error_says_that_nothing_was_changed_if_the_request_was_not_yet_sent(
-    admin: FakeAdmin, operator_of: Make, change: Change, undone: str
+    cluster: SimulatedCluster, operator_of: Make, change: Change, undone: str
 ) -> None:
     """All brokers went down after planning. The connection error alone would leave the outcome
     unclear.
     """
-    with_orders(admin)
-    InMemoryCluster(admin)
+    with_orders(cluster)
     operator = operator_of()
     plan = await operator.plan(change)
 
     async def fail_to_connect() -> ClusterInfo:
         raise ConnectError("one:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 
-    admin.identity = fail_to_connect  # type: ignore[method-assign]
+    cluster.admin.identity = fail_to_connect  # type: ignore[method-assign]
     with pytest.raises(ConnectError, match=f"^{undone}: one:9092: connect: connection refused$"):
         await operator.apply(plan, typed=plan.confirmation.expected)

@@ -10,9 +10,8 @@ from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
-from tests.adapters.changes.in_memory_groups import with_groups
+from tests.adapters.changes.scenarios import with_groups
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 
 @pytest.mark.parametrize("has_no_controller", [True, False])
@@ -22,15 +21,19 @@ from tests.adapters.changes.in_memory_groups import with_groups
     ids=["create", "delete", "delete-records"],
 )
 async def test_plan_warns_about_a_missing_controller_only_if_the_change_needs_one(
-    admin: FakeAdmin, paths: ChangePaths, change: Change, needs_controller: bool, has_no_controller: bool
+    cluster: SimulatedCluster,
+    paths: ChangePaths,
+    change: Change,
+    needs_controller: bool,
+    has_no_controller: bool,
 ) -> None:
-    with_groups(admin)
-    InMemoryCluster(admin, first=2)
+    with_groups(cluster)
+    cluster.fill(first=2)
     snapshot = ClusterSnapshot(has_no_controller=has_no_controller)
 
-    plan = await ChangeExecutor(admin, ConnectionConfig(), paths=paths, snapshot=lambda: snapshot).plan(
-        change
-    )
+    plan = await ChangeExecutor(
+        cluster.admin, ConnectionConfig(), paths=paths, snapshot=lambda: snapshot
+    ).plan(change)
 
     warns = any("no active controller" in warning for warning in plan.warnings)
     assert warns == (needs_controller and has_no_controller)

@@ -17,18 +17,18 @@ from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoErro
 from ktui.adapters.upgrades.findings import FindingSeverity
 from ktui.adapters.upgrades.levels import ELR_VERSION, FeatureUpdate, parse_release
 from ktui.adapters.upgrades.route import Step
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_features import InMemoryFeatures
+from tests.adapters.changes.scenarios import with_combined_nodes
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.decoded import decoded
 
 
 @pytest.fixture
-def cluster() -> InMemoryFeatures:
-    return InMemoryFeatures(FakeAdmin())
+def cluster() -> SimulatedCluster:
+    return with_combined_nodes(SimulatedCluster())
 
 
 @pytest.fixture
-def executor(cluster: InMemoryFeatures, tmp_path: Path) -> ChangeExecutor:
+def executor(cluster: SimulatedCluster, tmp_path: Path) -> ChangeExecutor:
     return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
 
 
@@ -36,36 +36,34 @@ def executor(cluster: InMemoryFeatures, tmp_path: Path) -> ChangeExecutor:
     ("release", "undo"), [("4.2", "This can be undone"), ("4.3", "This cannot be undone")]
 )
 async def test_finalize_upgrade_plan_sends_only_a_validate_only_request(
-    cluster: InMemoryFeatures, executor: ChangeExecutor, release: str, undo: str
+    cluster: SimulatedCluster, executor: ChangeExecutor, release: str, undo: str
 ) -> None:
     assert (await executor.plan(FinalizeUpgrade(release))).undo.startswith(undo)
-    assert [sent.validate_only for api, sent in cluster.admin.link.sent if api is ApiKey.UPDATE_FEATURES] == [
-        True
-    ]
+    assert [sent.validate_only for api, sent in cluster.requests if api is ApiKey.UPDATE_FEATURES] == [True]
 
 
 async def test_finalize_upgrade_is_refused_if_a_broker_is_fenced_after_planning(
-    cluster: InMemoryFeatures, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
     cluster.fenced.add(9)
     with pytest.raises(GuardError, match="broker 9 is down"):
         await executor.apply(plan, typed="4.4")
-    assert not cluster.admin.link.changes
+    assert not cluster.changes
 
 
 async def test_finalize_upgrade_is_refused_if_a_broker_disappears_after_planning(
-    cluster: InMemoryFeatures, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
-    cluster.admin.brokers = tuple(broker for broker in cluster.admin.brokers if broker != 2)
+    cluster.brokers.remove(2)
     with pytest.raises(GuardError, match="broker 2 has gone down"):
         await executor.apply(plan, typed="4.4")
-    assert not cluster.admin.link.changes
+    assert not cluster.changes
 
 
 async def test_finalize_upgrade_is_refused_while_a_migration_from_zookeeper_is_in_progress(
-    cluster: InMemoryFeatures, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     cluster.is_migrating = True
     cluster.finalized = {"metadata.version": 21}
@@ -75,28 +73,28 @@ async def test_finalize_upgrade_is_refused_while_a_migration_from_zookeeper_is_i
 
 
 async def test_finalizing_an_upgrade_is_refused_if_a_node_runs_a_release_too_new_for_ktui(
-    cluster: InMemoryFeatures, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
-    cluster.other_apis[ApiKey.FETCH] = VersionRange(0, 99)
+    cluster.versions[ApiKey.FETCH] = VersionRange(0, 99)
     plan = await executor.plan(FinalizeUpgrade("4.4"))
     assert "newer than this version of ktui" in plan.refusals[0].message
 
 
 async def test_upgrade_finalization_planned_during_a_broker_outage_is_refused_even_after_the_outage(
-    cluster: InMemoryFeatures, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
-    cluster.admin.dead.add(2)
+    cluster.dead.add(2)
     plan = await executor.plan(FinalizeUpgrade("4.4"))
-    cluster.admin.dead.clear()
+    cluster.dead.clear()
     with pytest.raises(GuardError, match="did not respond: broker 2"):
         await executor.apply(plan, typed="4.4")
-    assert not cluster.admin.link.changes
+    assert not cluster.changes
 
 
 async def test_finalize_upgrade_reports_a_controller_validation_error(
-    cluster: InMemoryFeatures, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
-    cluster.errors[ApiKey.UPDATE_FEATURES] = (95, "Controller 7 only supports versions 1-21")
+    cluster.reject(ApiKey.UPDATE_FEATURES, 95, "Controller 7 only supports versions 1-21")
     with pytest.raises(RequestError, match="Controller 7 only supports"):
         await executor.plan(FinalizeUpgrade("4.4"))
 
@@ -132,13 +130,13 @@ async def test_upgrade_is_finalized_only_once(cluster, executor) -> None:
 
 async def test_controller_times_out_before_the_client(cluster) -> None:
     await finalize_upgrade._send(cluster.admin, FinalizeUpgrade("4.4"), 10, validate_only=True)
-    ((_, request),) = cluster.admin.link.sent
+    ((_, request),) = cluster.requests
     assert request.timeout.total_seconds() == 6
 
 
 async def test_new_broker_does_not_block_the_upgrade(cluster, executor) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
-    cluster.admin.brokers[4] = "four:9092"
+    cluster.brokers.add(4)
     assert (await executor.apply(plan, typed="4.4")).is_done
 
 

@@ -5,12 +5,14 @@ included.
 from __future__ import annotations
 
 import json
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.change import Change, ConfirmKind, SubjectKind
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.changes.change import Change, ConfirmKind, ResourcePermission, SubjectKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.lock import WriteLock
@@ -19,12 +21,13 @@ from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AuthorizationError, GuardError
 from ktui.tui.actions.commands import COMMANDS
 from tests.adapters.changes.audit_lines import phases
-from tests.adapters.changes.examples import EXAMPLES, Example
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.examples import CONNECT, EXAMPLES, REGISTRY, Example
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 EVERY = pytest.mark.parametrize(
     "operation", OPERATIONS_BY_NAME.values(), ids=lambda operation: operation.name
@@ -41,7 +44,12 @@ TOUCHING_TOPICS = pytest.mark.parametrize(
 )
 WITH_PERMISSIONS = pytest.mark.parametrize(
     "operation",
-    [o for o in OPERATIONS_BY_NAME.values() if o.documented_changes[0].permissions],
+    # Brokers report no operations on a topic that does not exist yet.
+    [
+        o
+        for o in OPERATIONS_BY_NAME.values()
+        if o.name != "create-topic" and o.documented_changes[0].permissions
+    ],
     ids=lambda operation: operation.name,
 )
 WITHOUT_PERMISSIONS = (SubjectKind.CONNECTOR, SubjectKind.SCHEMA)
@@ -49,26 +57,32 @@ WITHOUT_PERMISSIONS = (SubjectKind.CONNECTOR, SubjectKind.SCHEMA)
 
 
 class Gate:
-    """An executor on an in-memory cluster that is prepared for the operation's example."""
+    """An executor on a simulated cluster that is prepared for the operation's example."""
 
     def __init__(self, tmp_path: Path, operation: Operation[Any]) -> None:
         self.example: Example = EXAMPLES[operation.name]
         self.operation = operation
-        self.admin = FakeAdmin()
-        self.example.prepare(self.admin)
+        self.cluster = SimulatedCluster()
+        CONNECT.sent.clear()
+        REGISTRY.sent.clear()
+        self.example.prepare(self.cluster)
         self.paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+
+    @property
+    def changes(self) -> list[object]:
+        return [*self.cluster.changes, *CONNECT.sent, *REGISTRY.sent]
 
     def operator(
         self, target: ConnectionConfig | None = None, lock: WriteLock | None = None
     ) -> ChangeExecutor:
         patience = WaitPolicy(0.02, 0.005)
         return ChangeExecutor(
-            self.admin, target or ConnectionConfig(), lock=lock, paths=self.paths, patience=patience
+            self.cluster.admin, target or ConnectionConfig(), lock=lock, paths=self.paths, patience=patience
         )
 
     async def plan(self, operator: ChangeExecutor | None = None, change: Change | None = None) -> ChangePlan:
         plan = await (operator or self.operator()).plan(change or self.example.change)
-        assert self.admin.link.changes == []
+        assert self.changes == []
         return plan
 
     async def refused(
@@ -80,8 +94,7 @@ class Gate:
             await operator.apply(plan, typed=given)
         if isinstance(caught.value, GuardError):
             assert caught.value.guard is guard
-        assert self.admin.sent == []
-        assert self.admin.link.changes == []
+        assert self.changes == []
         if guard is not GuardName.AUDIT:
             assert phases(self.paths)[-1][0] == "refused"
 
@@ -114,7 +127,7 @@ async def test_every_operation_can_be_planned_without_changing_the_cluster(
     assert plan.subject.names or plan.subject.kind is SubjectKind.CLUSTER
     assert gate.operation.required_permissions(plan.change) or plan.subject.kind in WITHOUT_PERMISSIONS
     json.dumps(gate.operation.parameters(plan, plan.change))
-    assert gate.admin.sent == []
+    assert gate.changes == []
     assert phases(gate.paths) == []
 
 
@@ -165,7 +178,7 @@ async def test_every_operation_is_refused_if_the_cluster_id_differs_from_the_con
 async def test_every_operation_is_refused_if_the_cluster_id_changed_after_planning(gate: Gate) -> None:
     operator = gate.operator()
     plan = await gate.plan(operator)
-    gate.admin.cluster_id = "cluster-b"
+    gate.cluster.cluster_id = "cluster-b"
     await gate.refused(operator, plan, GuardName.CLUSTER)
 
 
@@ -183,9 +196,10 @@ async def test_consumer_offsets_topic_is_protected_from_all_but_explicitly_exemp
 ) -> None:
     change = gate.example.internal
     assert change is not None
-    gate.admin.put("__consumer_offsets", ((1, 2), (2, 3)), is_internal=True, leaders=(2, 3))
+    gate.cluster.brokers |= {2, 3}
+    gate.cluster.put("__consumer_offsets", ((1, 2), (2, 3)), is_internal=True, leaders=(2, 3))
     if gate.operation.name == "create-topic":
-        del gate.admin.topics["__consumer_offsets"]
+        del gate.cluster.topics["__consumer_offsets"]
     operator = gate.operator()
     plan = await gate.plan(operator, change)
     expected = [GuardName.INTERNAL] if gate.operation.spares_internal else []
@@ -194,11 +208,19 @@ async def test_consumer_offsets_topic_is_protected_from_all_but_explicitly_exemp
         await gate.refused(operator, plan, GuardName.INTERNAL)
 
 
+def deny(gate: Gate, permissions: Iterable[ResourcePermission]) -> None:
+    """Let the brokers report every operation on these resources, except the denied ones."""
+    for permission in permissions:
+        key = (ResourceKind[permission.kind.name], permission.name)
+        gate.cluster.granted[key] = gate.cluster.granted.get(key, frozenset(AclOperation)) - {
+            permission.operation
+        }
+
+
 @WITH_PERMISSIONS
 async def test_operation_is_refused_if_a_permission_is_known_to_be_missing(gate: Gate) -> None:
-    for need in gate.operation.required_permissions((await gate.plan()).change):
-        for permission in need.any_of:
-            gate.admin.granted[permission.kind, permission.name] = frozenset()
+    needs = gate.operation.required_permissions((await gate.plan()).change)
+    deny(gate, (permission for need in needs for permission in need.any_of))
     operator = gate.operator()
     plan = await gate.plan(operator)
     assert {refusal.guard for refusal in plan.refusals} == {GuardName.PERMISSION}
@@ -207,12 +229,11 @@ async def test_operation_is_refused_if_a_permission_is_known_to_be_missing(gate:
 
 @EVERY
 async def test_operation_is_allowed_with_any_one_of_its_alternative_permissions(gate: Gate) -> None:
-    for need in gate.operation.required_permissions((await gate.plan()).change):
-        for permission in need.any_of[1:]:
-            gate.admin.granted[permission.kind, permission.name] = frozenset()
-        first = need.any_of[0]
-        known = gate.admin.granted.get((first.kind, first.name), frozenset())
-        gate.admin.granted[first.kind, first.name] = known | {first.operation}
+    needs = gate.operation.required_permissions((await gate.plan()).change)
+    deny(
+        gate,
+        {permission for need in needs for permission in need.any_of} - {need.any_of[0] for need in needs},
+    )
     assert (await gate.plan()).refusals == ()
 
 
@@ -246,9 +267,9 @@ async def test_every_operation_writes_an_audit_entry_before_sending_its_first_ch
 ) -> None:
     if mode not in gate.example.modes:
         return
-    gate.admin.mode = mode
+    gate.cluster.mode = mode
     seen: list[tuple[object, object]] = []
-    gate.admin.on_change = lambda: seen.extend(phases(gate.paths))
+    gate.cluster.on_change = lambda: seen.extend(phases(gate.paths))
     operator = gate.operator()
     plan = await gate.plan(operator)
     await operator.apply(plan, typed=plan.confirmation.expected)

@@ -48,7 +48,7 @@ class Stage:
 
         return planned
 
-    async def _measure(self, admin):
+    async def _measure(self, cluster):
         self.measurements += 1
         return self.harms
 

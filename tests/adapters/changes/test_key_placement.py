@@ -16,8 +16,6 @@ from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import Given
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 from tests.adapters.changes.keyed_records import KEYS, java
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 
@@ -180,12 +178,11 @@ async def test_dry_run_lists_the_harm_of_an_unknown_partitioner(users) -> None:
 
 @pytest.mark.parametrize(("longs", "texts", "warnings"), [(9, 0, 1), (9, 1, 1), (1, 9, 0), (0, 0, 0)])
 async def test_produce_plan_warns_if_a_number_is_written_as_text_among_binary_keys(
-    admin: FakeAdmin, operator_of: Make, longs: int, texts: int, warnings: int
+    cluster: SimulatedCluster, operator_of: Make, longs: int, texts: int, warnings: int
 ) -> None:
-    logs = InMemoryDeadLetters(admin)
-    logs.make("users", 1)
+    cluster.put("users", ((1,),))
     for key in (*(number.to_bytes(8) for number in range(longs)), *KEYS[:texts]):
-        logs.put(("users", 0), key, b"v")
+        cluster.append(("users", 0), key, b"v")
     plan = await operator_of().plan(Produce("users", Given(NewRecord(b"v", b"7")), typed_key=b"7"))
     assert sum("binary" in warning for warning in plan.warnings) == warnings
 

@@ -10,7 +10,6 @@ from ktui.adapters.changes.mistaken_timestamps import looks_like_timestamp
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage, stage
 
 __all__ = ["stage"]
@@ -61,7 +60,7 @@ async def test_record_deletion_and_offset_reset_refuse_an_offset_that_looks_like
 async def test_timestamp_based_change_is_refused_if_the_broker_cannot_look_up_timestamps(
     stage: Stage, change: Change
 ) -> None:
-    InMemoryCluster(stage.admin, has_times=False)
+    stage.cluster.fill(has_timestamps=False)
     with pytest.raises(RequestError, match=r"was not changed: .* orders-0: .*Specify an offset") as caught:
         await stage.plan(change)
     assert caught.value.code == ErrorCode.INVALID_TIMESTAMP

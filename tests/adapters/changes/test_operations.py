@@ -42,8 +42,9 @@ from ktui.adapters.common.errors import (
 )
 from tests.adapters.changes.audit_lines import audit_lines, phases
 from tests.adapters.changes.examples import EXAMPLES
-from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.scenarios import fail_topic_metadata, with_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import SECOND_ID
 from tests.tui.builders import topic
 
 DAY_MS = 86_400_000
@@ -63,13 +64,14 @@ EVERY = pytest.mark.parametrize("name", REQUESTS)
 
 @dataclass
 class Stage:
-    admin: FakeAdmin
+    cluster: SimulatedCluster
     operator: ChangeExecutor
     paths: ChangePaths
 
     @property
-    def fake_cluster(self) -> InMemoryCluster:
-        return InMemoryCluster(self.admin)
+    def fake_cluster(self) -> SimulatedCluster:
+        self.cluster.fill()
+        return self.cluster
 
     async def run(self, change: Change) -> ChangeOutcome:
         plan = await self.operator.plan(change)
@@ -78,10 +80,12 @@ class Stage:
 
 @pytest.fixture
 def stage(tmp_path: Path) -> Stage:
-    admin = FakeAdmin()
+    cluster = SimulatedCluster()
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     return Stage(
-        admin, ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.05, 0.005)), paths
+        cluster,
+        ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.05, 0.005)),
+        paths,
     )
 
 
@@ -89,7 +93,7 @@ def stage(tmp_path: Path) -> Stage:
 async def test_every_successful_operation_is_recorded_as_done_in_the_audit_log(
     stage: Stage, name: str
 ) -> None:
-    EXAMPLES[name].prepare(stage.admin)
+    EXAMPLES[name].prepare(stage.cluster)
     outcome = await stage.run(EXAMPLES[name].change)
     assert outcome.is_done, outcome
     assert phases(stage.paths) == [("intent", None), ("result", "done")]
@@ -100,9 +104,9 @@ async def test_every_successful_operation_is_recorded_as_done_in_the_audit_log(
 async def test_change_succeeds_after_a_lost_connection_if_the_cluster_applied_the_change(
     stage: Stage, name: str
 ) -> None:
-    EXAMPLES[name].prepare(stage.admin)
+    EXAMPLES[name].prepare(stage.cluster)
     plan = await stage.operator.plan(EXAMPLES[name].change)
-    stage.admin.link.breaks = {REQUESTS[name]}
+    stage.cluster.disconnects_after = {REQUESTS[name]}
     messages: list[str] = []
     outcome = await stage.operator.apply(
         plan, typed=plan.confirmation.expected, report=lambda progress: messages.append(progress.message)
@@ -116,10 +120,10 @@ async def test_change_succeeds_after_a_lost_connection_if_the_cluster_applied_th
 async def test_change_has_an_unknown_outcome_if_the_connection_is_lost_and_no_effect_is_visible(
     stage: Stage, name: str
 ) -> None:
-    EXAMPLES[name].prepare(stage.admin)
+    EXAMPLES[name].prepare(stage.cluster)
     plan = await stage.operator.plan(EXAMPLES[name].change)
-    stage.admin.takes_effect = False
-    stage.admin.link.breaks = {REQUESTS[name]}
+    stage.cluster.takes_effect = False
+    stage.cluster.disconnects_after = {REQUESTS[name]}
     with pytest.raises(UnknownOutcomeError, match="is unknown"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert phases(stage.paths)[-1] == ("result", "unknown")
@@ -137,10 +141,12 @@ async def test_change_has_an_unknown_outcome_if_the_connection_is_lost_and_no_ef
 async def test_error_includes_the_brokers_message_if_the_broker_rejects_a_change(
     stage: Stage, name: str, code: int, words: str | None, kind: type[RequestError]
 ) -> None:
-    EXAMPLES[name].prepare(stage.admin)
+    EXAMPLES[name].prepare(stage.cluster)
     plan = await stage.operator.plan(EXAMPLES[name].change)
-    fake_cluster = InMemoryCluster(stage.admin, errors={REQUESTS[name]: (code, words)})
-    fake_cluster.moving = {("orders", 0): ((3,), (1,))} if name == "cancel-reassignment" else {}
+    stage.cluster.fill()
+    stage.cluster.reject(REQUESTS[name], code, words)
+    cluster = stage.cluster
+    cluster.moving = {("orders", 0): ((3,), (1,))} if name == "cancel-reassignment" else {}
     with pytest.raises(RequestError) as caught:
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     if name != "delete-records" and words is not None:
@@ -160,13 +166,12 @@ async def test_error_includes_the_brokers_message_if_the_broker_rejects_a_change
 async def test_topic_change_is_refused_if_the_topic_was_recreated_after_planning(
     stage: Stage, change: Change
 ) -> None:
-    with_orders(stage.admin)
-    InMemoryCluster(stage.admin)
+    with_orders(stage.cluster)
     plan = await stage.operator.plan(change)
-    stage.admin.put("orders", ((1, 2), (2, 3)), topic_id=SECOND_ID)
+    stage.cluster.put("orders", ((1, 2), (2, 3)), topic_id=SECOND_ID)
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
-    assert stage.admin.link.changes == []
+    assert stage.cluster.changes == []
 
 
 @pytest.mark.parametrize(("first", "offsets"), [(0, 20), (4, 12), (10, 0)])
@@ -174,8 +179,9 @@ async def test_deletion_plan_shows_a_tiered_topic_as_empty_only_if_start_and_end
     stage: Stage, first: int, offsets: int
 ) -> None:
     """No leader reports a newest record, as when all records are in tiered storage."""
-    with_orders(stage.admin)
-    InMemoryCluster(stage.admin, {"orders": {"remote.storage.enable": "true"}}, first=first, has_times=False)
+    with_orders(stage.cluster)
+    stage.cluster.fill(first=first, has_timestamps=False)
+    stage.cluster.configs |= {"orders": {"remote.storage.enable": "true"}}
     plan = await stage.operator.plan(DeleteTopic("orders"))
     assert plan.impact is not None
     assert (plan.impact.last_write_ms, plan.impact.offsets, plan.impact.is_empty) == (
@@ -190,8 +196,8 @@ async def test_deletion_plan_shows_a_tiered_topic_as_empty_only_if_start_and_end
 
 
 async def test_deletion_plan_shows_an_unknown_record_count_if_a_partition_has_no_leader(stage: Stage) -> None:
-    stage.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
-    InMemoryCluster(stage.admin, first=10)
+    stage.cluster.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
+    stage.cluster.fill(first=10)
     plan = await stage.operator.plan(DeleteTopic("orders"))
     assert plan.impact is not None
     assert (plan.impact.offsets, plan.impact.is_empty) == (None, False)
@@ -217,34 +223,35 @@ async def test_bulk_deletion_plan_warns_about_topics_that_may_still_have_active_
             return 0
         return None if age_s is None else int((time.time() - age_s) * 1000)
 
-    with_orders(stage.admin)
-    InMemoryCluster(stage.admin, first=first)
+    with_orders(stage.cluster)
+    stage.cluster.fill(first=first)
     monkeypatch.setattr(delete_topic, "fetch_last_write", last_write)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert [text for text in plan.warnings if "writ" in text] == ([f"orders: {warning}"] if warning else [])
 
 
 async def test_bulk_topic_deletion_lists_sizes_with_units(stage: Stage) -> None:
-    with_orders(stage.admin)
-    stage.admin.size = 41 << 30
+    with_orders(stage.cluster)
+    stage.cluster.edit("orders", size=41 << 29)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert "   41 GiB   " in plan.facts[0]
 
 
 async def test_bulk_deletion_deletes_nothing_if_one_topic_was_recreated(stage: Stage) -> None:
-    with_orders(stage.admin)
+    with_orders(stage.cluster)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert [fact.split()[0] for fact in plan.facts] == ["orders", "others"]
-    stage.admin.put("others", ((1,),), topic_id=SECOND_ID)
+    stage.cluster.put("others", ((1,),), topic_id=SECOND_ID)
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await stage.operator.apply(plan, typed="delete 2 topics")
-    assert stage.admin.sent == []
+    assert stage.cluster.changes == []
     with pytest.raises(ConfigError, match="requires at least 2 topics"):
         await stage.operator.plan(DeleteTopics((DeleteTopic("orders"),)))
 
 
 async def test_plan_to_unregister_a_broker_warns_that_it_would_need_a_restart_to_rejoin(stage: Stage) -> None:
-    InMemoryCluster(stage.admin)
+    stage.cluster.fenced.add(9)
+    stage.cluster.fill()
     stage.operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("held", 4, brokers=(9,))]))
     plan = await stage.operator.plan(UnregisterBroker(9))
     assert plan.warnings == (
@@ -258,7 +265,7 @@ async def test_plan_to_unregister_a_broker_warns_that_it_would_need_a_restart_to
 async def test_broker_password_config_is_masked_in_the_plan_the_outcome_and_the_audit_log(
     stage: Stage,
 ) -> None:
-    InMemoryCluster(stage.admin)
+    stage.cluster.fill()
     plan = await stage.operator.plan(AlterConfig(ConfigOwner.broker(1), {"sasl.password": "hunter2"}))
     shown = " ".join((plan.request, plan.undo, plan.command, str(plan.kafka_command), *plan.facts))
     assert "***" in shown
@@ -289,11 +296,10 @@ async def test_broker_password_config_is_masked_in_the_plan_the_outcome_and_the_
 async def test_planning_fails_for_impossible_changes_such_as_removing_partitions(
     stage: Stage, change: Change, part: str
 ) -> None:
-    with_orders(stage.admin)
-    InMemoryCluster(stage.admin)
+    with_orders(stage.cluster)
     with pytest.raises(RequestError, match=part):
         await stage.operator.plan(change)
-    assert stage.admin.link.changes == []
+    assert stage.cluster.changes == []
 
 
 @pytest.mark.parametrize(
@@ -319,8 +325,7 @@ def test_invalid_change_parameters_are_rejected(change: Change) -> None:
 
 
 async def test_record_deletion_plan_converts_the_cutoff_time_to_an_offset_per_partition(stage: Stage) -> None:
-    with_orders(stage.admin)
-    InMemoryCluster(stage.admin)
+    with_orders(stage.cluster)
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=4))
     assert plan.change.before == {0: 4, 1: 4}  # type: ignore[attr-defined]
     everything = await stage.operator.plan(DeleteRecords("orders", time_ms=99))
@@ -329,16 +334,14 @@ async def test_record_deletion_plan_converts_the_cutoff_time_to_an_offset_per_pa
 
 
 async def test_delete_records_warns_about_a_future_time(stage: Stage) -> None:
-    with_orders(stage.admin)
-    InMemoryCluster(stage.admin)
+    with_orders(stage.cluster)
     tomorrow = round(time.time() * 1000) + DAY_MS
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=tomorrow))
     assert plan.warnings[0].endswith(" UTC will be deleted. That time is in the future.")
 
 
 async def test_delete_records_shows_the_cutoff_with_its_time_zone(stage: Stage) -> None:
-    with_orders(stage.admin)
-    InMemoryCluster(stage.admin)
+    with_orders(stage.cluster)
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=4, zone=timezone(timedelta(hours=-5))))
     assert plan.warnings[0] == "Records written before 1969-12-31 19:00:00.004 UTC-05:00 will be deleted."
     assert " --before 1970-01-01T00:00:00.004Z " in plan.command
@@ -353,8 +356,8 @@ async def test_delete_records_shows_the_cutoff_with_its_time_zone(stage: Stage) 
 async def test_record_deletion_is_refused_if_the_cleanup_policy_is_compact_without_delete(
     stage: Stage, policy: str, is_taken: bool
 ) -> None:
-    with_orders(stage.admin)
-    InMemoryCluster(stage.admin, {"orders": {"cleanup.policy": policy}})
+    with_orders(stage.cluster)
+    stage.cluster.configs |= {"orders": {"cleanup.policy": policy}}
     if is_taken:
         assert (await stage.operator.plan(DeleteRecords("orders", 5))).facts
     else:
@@ -363,28 +366,28 @@ async def test_record_deletion_is_refused_if_the_cleanup_policy_is_compact_witho
 
 
 async def test_throttle_is_set_before_and_removed_after_a_reassignment(stage: Stage) -> None:
-    with_orders(stage.admin)
-    fake_cluster = InMemoryCluster(stage.admin)
+    with_orders(stage.cluster)
+    cluster = stage.cluster
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000))
     assert outcome.is_done
-    order = [api for api, _ in stage.admin.link.changes]
+    order = [api for api, _ in stage.cluster.changes]
     moved = order.index(ApiKey.ALTER_PARTITION_REASSIGNMENTS)
     assert set(order[:moved]) == set(order[moved + 1 :]) == {ApiKey.INCREMENTAL_ALTER_CONFIGS}
-    assert fake_cluster.topics["orders"] == {"retention.ms": "1000"}
-    assert not any(fake_cluster.brokers.values())
+    assert cluster.configs["orders"] == {"retention.ms": "1000"}
+    assert not any(cluster.broker_configs.values())
 
 
 async def test_refused_reassignment_leaves_no_throttle_behind(stage: Stage) -> None:
-    with_orders(stage.admin)
-    fake_cluster = InMemoryCluster(stage.admin, errors={ApiKey.ALTER_PARTITION_REASSIGNMENTS: (39, "No.")})
+    with_orders(stage.cluster)
+    stage.cluster.reject(ApiKey.ALTER_PARTITION_REASSIGNMENTS, 39, "No.")
+    cluster = stage.cluster
     with pytest.raises(RequestError):
         await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000))
-    assert not any(fake_cluster.brokers.values())
+    assert not any(cluster.broker_configs.values())
 
 
 async def test_reassignment_is_reported_as_started_if_ktui_does_not_wait_for_completion(stage: Stage) -> None:
-    with_orders(stage.admin)
-    InMemoryCluster(stage.admin)
+    with_orders(stage.cluster)
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000, waits=False))
     assert outcome.state is OutcomeState.STARTED
     assert "--clear-throttle" in outcome.notes[-1]
@@ -393,17 +396,17 @@ async def test_reassignment_is_reported_as_started_if_ktui_does_not_wait_for_com
 async def test_bulk_deletion_keeps_a_topics_saved_definition_if_the_topic_may_have_been_deleted(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    with_orders(stage.admin)
+    with_orders(stage.cluster)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
 
     async def delete(spec: DeleteTopic, *, timeout_s: float, before_retry=None) -> ChangeResult:
         del timeout_s
         if spec.name == "orders":
             return ChangeResult(ErrorCode.POLICY_VIOLATION, "not this one")
-        stage.admin.describe_error = ConnectionLostError("the network is gone")
+        fail_topic_metadata(stage.cluster, ConnectionLostError("the network is gone"))
         raise ConnectionLostError("one:9092 closed the connection")
 
-    monkeypatch.setattr(stage.admin, "delete", delete)
+    monkeypatch.setattr(stage.cluster.admin, "delete", delete)
     with pytest.raises(UnknownOutcomeError, match="not this one"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert list(stage.paths.definitions.glob("others-*"))
@@ -411,7 +414,7 @@ async def test_bulk_deletion_keeps_a_topics_saved_definition_if_the_topic_may_ha
 
 async def test_private_key_appears_in_neither_the_outcome_nor_the_audit_log(stage: Stage) -> None:
     """Brokers accept the key only with a listener prefix, and do not list it until it is set."""
-    InMemoryCluster(stage.admin)
+    stage.cluster.fill()
     change = AlterConfig(ConfigOwner.broker(1), {"listener.name.internal.ssl.keystore.key": "MIIEvQ"})
     outcome = await stage.run(change)
     assert "MIIEvQ" not in f"{outcome} {stage.paths.audit.read_text()}"
@@ -421,29 +424,32 @@ async def test_private_key_appears_in_neither_the_outcome_nor_the_audit_log(stag
 async def test_throttle_rate_can_be_changed_even_if_the_broker_marks_the_config_as_read_only(
     stage: Stage, before: dict[str, str]
 ) -> None:
-    fake_cluster = InMemoryCluster(stage.admin, brokers={"1": before}, read_only={LEADER_RATE, "node.id"})
+    stage.cluster.fill()
+    stage.cluster.broker_configs |= {"1": before}
+    stage.cluster.read_only = {LEADER_RATE, "node.id"}
+    cluster = stage.cluster
     broker = ConfigOwner.broker(1)
     assert (await stage.run(AlterConfig(broker, {LEADER_RATE: "2000000"}))).is_done
-    assert fake_cluster.brokers["1"] == {LEADER_RATE: "2000000"}
+    assert cluster.broker_configs["1"] == {LEADER_RATE: "2000000"}
     assert (await stage.run(AlterConfig(broker, deletes=(LEADER_RATE,)))).is_done
-    assert fake_cluster.brokers["1"] == {}
+    assert cluster.broker_configs["1"] == {}
     with pytest.raises(RequestError, match="Set it in the broker's properties file"):
         await stage.run(AlterConfig(broker, {"node.id": "2"}))
 
 
 @pytest.mark.parametrize("name", ["add-partitions", "delete-records", "elect-unclean", "cancel-reassignment"])
 async def test_server_gives_up_before_the_client_does(stage: Stage, name: str) -> None:
-    EXAMPLES[name].prepare(stage.admin)
+    EXAMPLES[name].prepare(stage.cluster)
     await stage.run(EXAMPLES[name].change)
-    assert 0.55 < stage.admin.link.changes[0][1].timeout.total_seconds() / stage.operator.timeout_s < 0.8
+    assert 0.55 < stage.cluster.changes[0][1].timeout.total_seconds() / stage.operator.timeout_s < 0.8
 
 
 @pytest.mark.parametrize("is_lost", [False, True])
 @pytest.mark.parametrize("name", ["add-partitions", "alter-config", "alter-configs"])
 async def test_progress_claims_acceptance_only_after_a_response(stage, name, is_lost) -> None:
-    EXAMPLES[name].prepare(stage.admin)
+    EXAMPLES[name].prepare(stage.cluster)
     plan = await stage.operator.plan(EXAMPLES[name].change)
     reports = []
-    stage.admin.link.breaks = {REQUESTS[name]} if is_lost else set()
+    stage.cluster.disconnects_after = {REQUESTS[name]} if is_lost else set()
     await stage.operator.apply(plan, typed=plan.confirmation.expected, report=reports.append)
     assert reports[-1].stage is (ChangeStage.LOST if is_lost else ChangeStage.WAITING)

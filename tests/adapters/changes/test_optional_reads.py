@@ -13,8 +13,7 @@ from ktui.adapters.changes.operations.delete_topic import DeleteTopic
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual
 
 
@@ -50,12 +49,12 @@ def test_unknown_sentinel_raises_type_error_if_used_as_a_boolean() -> None:
 def test_deletion_plan_omits_the_topic_size_if_reading_it_takes_longer_than_the_timeout(
     timeout_s: float, size: int | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    admin = FakeAdmin()
-    admin.put("orders", ((1, 2),))
-    InMemoryCluster(admin)
-    monkeypatch.setattr(admin, "bytes_on_disk", lambda _: asyncio.sleep(30, 4096))
+    cluster = SimulatedCluster()
+    cluster.put("orders", ((1, 2),))
+    cluster.fill()
+    monkeypatch.setattr(cluster.admin, "bytes_on_disk", lambda _: asyncio.sleep(30, 4096))
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    executor = ChangeExecutor(admin, ConnectionConfig(timeout_s=timeout_s), paths=paths)
+    executor = ChangeExecutor(cluster.admin, ConnectionConfig(timeout_s=timeout_s), paths=paths)
     impact = run_virtual(executor.plan(DeleteTopic("orders")), monkeypatch).impact
     assert impact is not None
     assert impact.size_bytes == size

@@ -35,8 +35,8 @@ from ktui.adapters.common.errors import GuardError, NoResponseError, RequestErro
 from ktui.adapters.common.suggestions import split_commands
 from ktui.adapters.groups.coverage import Coverage
 from ktui.tui.cli.changes import run_change
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage
+from tests.adapters.changes.scenarios import with_orders
 from tests.tui.builders import partition
 
 
@@ -51,7 +51,7 @@ async def refusal(stage: Stage, plan: ChangePlan) -> object:
 @pytest.mark.parametrize(("value", "guard"), [("-1", GuardName.OUTDATED), ("5000", None), ("1000", None)])
 async def test_config_may_change_only_to_the_target(tmp_path: Path, value: str, guard: object) -> None:
     stage = Stage(tmp_path)
-    configs = InMemoryCluster(stage.admin).topics["orders"]
+    configs = stage.cluster.configs["orders"]
     plan = await stage.plan(AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5000"}))
     configs["retention.ms"] = value
     assert (await refusal(stage, plan), configs["retention.ms"]) == (guard, value if guard else "5000")
@@ -77,9 +77,9 @@ async def test_share_group_is_compared_by_its_stored_offset(
     tmp_path: Path, offset: int, guard: object
 ) -> None:
     stage = Stage(tmp_path)
-    stage.groups.types["billing"] = "share"
+    stage.cluster.group_types["billing"] = "share"
     stage.offsets["orders", 0] = 0
-    stage.groups.share_lags = {("orders", 0): 0, ("orders", 1): 6}  # The plan shows the end offset.
+    stage.cluster.share_lags = {("orders", 0): 0, ("orders", 1): 6}  # The plan shows the end offset.
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 1))
     stage.offsets["orders", 0] = offset
     assert (await refusal(stage, plan), stage.offsets["orders", 0]) == (guard, offset if guard else 1)
@@ -88,8 +88,8 @@ async def test_share_group_is_compared_by_its_stored_offset(
 @pytest.mark.parametrize(("key", "guard"), [("retention.ms", GuardName.OUTDATED), ("segment.ms", None)])
 async def test_one_outdated_topic_stops_a_bulk_config_change(tmp_path: Path, key: str, guard: object) -> None:
     stage = Stage(tmp_path)
-    stage.admin.put("others", ((1, 2),))
-    topics = InMemoryCluster(stage.admin).topics
+    stage.cluster.put("others", ((1, 2),))
+    topics = stage.cluster.configs
     owners = [ConfigOwner.topic("orders"), ConfigOwner.topic("others")]
     plan = await stage.plan(build_config_change(owners, {"retention.ms": "5000"}))
     topics["others"] = {key: "7000"}
@@ -103,7 +103,8 @@ def test_refusal_does_not_deny_the_earlier_changes_of_its_command() -> None:
 
 async def test_hidden_value_does_not_outdate_a_plan(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
-    brokers = InMemoryCluster(stage.admin, brokers={"1": {"sasl.password": "old"}}).brokers
+    stage.cluster.broker_configs |= {"1": {"sasl.password": "old"}}
+    brokers = stage.cluster.broker_configs
     plan = await stage.plan(AlterConfig(ConfigOwner.broker(1), {"sasl.password": "new"}))
     assert (await refusal(stage, plan), brokers["1"]) == (None, {"sasl.password": "new"})
 
@@ -116,28 +117,30 @@ async def test_writes_refuse_a_deletion_only_until_a_plan_shows_them(
     stage = Stage(tmp_path)
     now = int(time.time())
     monkeypatch.setattr(time, "time", lambda: now)
-    stage.admin.mode = Mode.ZOOKEEPER
-    stage.admin.release = release
-    with_orders(stage.admin)
-    cluster = InMemoryCluster(stage.admin, written_ms=(now - age_s) * 1000)
+    stage.cluster.mode = Mode.ZOOKEEPER
+    stage.cluster.release = release
+    with_orders(stage.cluster)
+    stage.cluster.fill(last_timestamp=(now - age_s) * 1000)
+    cluster = stage.cluster
     for guard in [*[GuardName.OUTDATED] * refusals, None]:
         plan = await stage.plan(DeleteTopic("orders"))
-        cluster.end += 500
+        cluster.fill(end=510)
         assert any("minute" in text for text in write_warnings(plan.impact, now)) == (guard is None)
-        assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (guard, guard is not None)
+        assert (await refusal(stage, plan), "orders" in stage.cluster.topics) == (guard, guard is not None)
 
 
 @pytest.mark.parametrize("case", ["unknown groups", "consumer", "new partition"])
 async def test_new_records_are_noticed_whatever_else_the_plan_found(tmp_path: Path, case: str) -> None:
     stage = Stage(tmp_path)
-    cluster = InMemoryCluster(stage.admin, end=1)
-    stage.admin.dead = {3} if case == "unknown groups" else set()
-    stage.groups.members["billing"] = [MEMBER] * (case == "consumer")
+    stage.cluster.fill(end=1)
+    cluster = stage.cluster
+    stage.cluster.dead = {3} if case == "unknown groups" else set()
+    stage.cluster.members["billing"] = [MEMBER] * (case == "consumer")
     plan = await stage.plan(DeleteTopic("orders"))
     if case == "new partition":
-        stage.admin.put("orders", ((1,),) * 3)
+        stage.cluster.put("orders", ((1,),) * 3)
     else:
-        cluster.end += 1
+        cluster.fill(end=11)
     assert await refusal(stage, plan) is GuardName.OUTDATED
 
 
@@ -146,9 +149,9 @@ async def test_writes_that_refused_a_deletion_are_forgotten(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, age_s: int, is_shown: bool
 ) -> None:
     stage = Stage(tmp_path)
-    cluster = InMemoryCluster(stage.admin)
+    cluster = stage.cluster
     plan = await stage.plan(DeleteTopic("orders"))
-    cluster.end += 1
+    cluster.fill(end=11)
     await refusal(stage, plan)
     later = time.time() + age_s
     monkeypatch.setattr(time, "time", lambda: later)
@@ -160,10 +163,10 @@ async def test_consumer_outdates_a_deletion_only_if_the_plan_showed_none(
     tmp_path: Path, guard: object, *, was_active: bool
 ) -> None:
     stage = Stage(tmp_path)
-    stage.groups.members["billing"] = [MEMBER] if was_active else []
+    stage.cluster.members["billing"] = [MEMBER] if was_active else []
     plan = await stage.plan(DeleteTopic("orders"))
-    stage.groups.members["billing"] = [MEMBER]
-    assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (guard, guard is not None)
+    stage.cluster.members["billing"] = [MEMBER]
+    assert (await refusal(stage, plan), "orders" in stage.cluster.topics) == (guard, guard is not None)
 
 
 @pytest.mark.parametrize("group", ["billing", "flink"])
@@ -173,8 +176,8 @@ async def test_commit_without_membership_outdates_a_deletion(
     stage = Stage(tmp_path)
     monkeypatch.setattr(readers, "read_commit_age", AsyncMock(return_value=None))
     plan = await stage.plan(DeleteTopic("orders"))
-    stage.groups.offsets.setdefault(group, {})["orders", 0] = 9
-    assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (GuardName.OUTDATED, True)
+    stage.cluster.groups.setdefault(group, {})["orders", 0] = 9
+    assert (await refusal(stage, plan), "orders" in stage.cluster.topics) == (GuardName.OUTDATED, True)
 
 
 @pytest.mark.parametrize(("old", "new", "guard"), [(9, 4, GuardName.OUTDATED), (9, 5, None), (3, 4, None)])
@@ -182,7 +185,6 @@ async def test_only_groups_that_the_plan_named_may_lose_records(
     tmp_path: Path, old: int, new: int, guard: object
 ) -> None:
     stage = Stage(tmp_path)
-    InMemoryCluster(stage.admin)
     stage.offsets["orders", 0] = old
     plan = await stage.plan(DeleteRecords("orders", 5, partitions=(0,)))
     stage.offsets["orders", 0] = new
@@ -192,9 +194,9 @@ async def test_only_groups_that_the_plan_named_may_lose_records(
 @pytest.mark.parametrize(("start", "guard"), [(7, GuardName.OUTDATED), (6, None)])
 async def test_target_of_a_reset_must_still_exist(tmp_path: Path, start: int, guard: object) -> None:
     stage = Stage(tmp_path)
-    cluster = InMemoryCluster(stage.admin)
+    cluster = stage.cluster
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 6))
-    cluster.first = start
+    cluster.expire(start)
     assert (await refusal(stage, plan), stage.offsets["orders", 0] == 6) == (guard, guard is None)
 
 
@@ -223,7 +225,6 @@ async def test_fact_that_cannot_be_read_again_refuses_only_to_destroy_records(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: Change, module: object, read: str, guard: object
 ) -> None:
     stage = Stage(tmp_path)
-    InMemoryCluster(stage.admin)
     monkeypatch.setattr(module, read, failing := AsyncMock(wraps=getattr(module, read)))
     plan = await stage.plan(change)
     failing.reset_mock()
@@ -245,8 +246,11 @@ async def test_command_checks_the_facts_again_only_after_a_prompt(
     assert stage.offsets.get(("orders", 0)) == (None if confirmed else 9)
 
 
-def in_doubt(stage: Stage, verdict: Verdict):
-    return replace(stage.admin.topics["orders"], doubt=Doubt(verdict, "of broker 2"))
+def dispute(stage: Stage) -> None:
+    """Let broker 3 be ahead of the others on one partition, and behind on the other."""
+    stage.cluster.freeze(3)
+    stage.cluster.frozen[3].edit("orders", 0, leader_epoch=1)
+    stage.cluster.edit("orders", 1, leader_epoch=1)
 
 
 @pytest.mark.parametrize("age_s", [0, 10**6])
@@ -262,20 +266,20 @@ async def test_dispute_during_the_prompt_saves_the_records(
     tmp_path: Path, change: Change, age_s: int
 ) -> None:
     stage = Stage(tmp_path)
-    InMemoryCluster(stage.admin, written_ms=int(time.time() - age_s) * 1000)
+    stage.cluster.fill(last_timestamp=int(time.time() - age_s) * 1000)
     plan = await stage.plan(change)
-    stage.admin.topics["orders"] = in_doubt(stage, Verdict.DISPUTED)
+    dispute(stage)
     with pytest.raises(RequestError) as refused:
         await refusal(stage, plan)
-    assert (refused.value.name, stage.admin.sent, stage.admin.link.changes) == ("METADATA_DISPUTED", [], [])
+    assert (refused.value.name, stage.cluster.changes) == ("METADATA_DISPUTED", [])
 
 
 async def test_lasting_dispute_has_an_audited_override(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
-    stage.admin.topics["orders"] = in_doubt(stage, Verdict.DISPUTED)
+    dispute(stage)
     assert disputes.IGNORE_DISPUTE in await stage.refused(DeleteTopic("orders"))
     plan = await stage.plan(DeleteTopic("orders", ignores_dispute=True))
-    assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (None, False)
+    assert (await refusal(stage, plan), "orders" in stage.cluster.topics) == (None, False)
     assert stage.audited["ignore_disputed_metadata"]
 
 
@@ -287,9 +291,8 @@ async def test_silent_replica_refuses_a_deletion_unless_the_plan_shows_it(
     tmp_path: Path, monkeypatch, planned, checked, guard
 ) -> None:
     stage = Stage(tmp_path)
-    InMemoryCluster(stage.admin)
     doubts = (broker and Doubt(Verdict.UNCONFIRMED, f"of broker {broker}") for broker in (planned, checked))
-    views = [replace(stage.admin.topics["orders"], doubt=doubt) for doubt in doubts]
+    views = [replace(stage.cluster.describe("orders"), doubt=doubt) for doubt in doubts]
     monkeypatch.setattr(disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
     plan = await stage.plan(DeleteTopic("orders"))
     assert ("of broker 2" in str(plan.warnings), await refusal(stage, plan)) == (bool(planned), guard)
@@ -302,11 +305,10 @@ async def test_fewer_unresponsive_brokers_do_not_refuse_a_deletion(
     tmp_path: Path, monkeypatch, checked, guard
 ) -> None:
     stage = Stage(tmp_path)
-    InMemoryCluster(stage.admin)
     doubts = (
         Doubt(Verdict.UNCONFIRMED, f"of {brokers}", frozenset(brokers)) for brokers in ({2, 3}, checked)
     )
-    views = [replace(stage.admin.topics["orders"], doubt=doubt) for doubt in doubts]
+    views = [replace(stage.cluster.describe("orders"), doubt=doubt) for doubt in doubts]
     monkeypatch.setattr(disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
     assert await refusal(stage, await stage.plan(DeleteTopic("orders"))) == guard
 
@@ -315,19 +317,19 @@ async def test_fewer_unresponsive_brokers_do_not_refuse_a_deletion(
 async def test_definition_of_a_moving_topic_has_its_target_replicas(tmp_path: Path, is_listed_later) -> None:
     stage = Stage(tmp_path)
     stage.set_partitions(partition(0, (2, 1), (1,)))
-    InMemoryCluster(stage.admin, moving={("orders", 0): ((2,), (1,))})
+    stage.cluster.moving = {("orders", 0): ((2,), (1,))}
     plan = await stage.plan(DeleteTopic("orders"))
     if not is_listed_later:
-        del stage.admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
-    refreshed = await operation_for(plan.change).refreshed(stage.admin, plan)
+        stage.cluster.disable(ApiKey.LIST_PARTITION_REASSIGNMENTS)
+    refreshed = await operation_for(plan.change).refreshed(stage.cluster.admin, plan)
     assert [one.definitions[0].replicas for one in (plan, refreshed)] == [((2,),)] * 2
 
 
 @pytest.mark.parametrize(("end", "guard"), [(None, None), (0, None), (1, GuardName.OUTDATED)])
 async def test_offline_topic_is_deleted_unless_it_returns_with_records(tmp_path: Path, end, guard) -> None:
     stage = Stage(tmp_path)
-    InMemoryCluster(stage.admin, first=0, end=end or 0)
-    online = stage.admin.topics["orders"].partitions
+    stage.cluster.fill(first=0, end=end or 0)
+    online = stage.cluster.describe("orders").partitions
     stage.set_partitions(*(replace(row, leader=-1) for row in online))
     plan = await stage.plan(DeleteTopic("orders"))
     if end is not None:
@@ -335,7 +337,7 @@ async def test_offline_topic_is_deleted_unless_it_returns_with_records(tmp_path:
     assert await refusal(stage, plan) == guard
     if guard:
         assert await refusal(stage, await stage.plan(DeleteTopic("orders"))) is None
-    assert "orders" not in stage.admin.topics
+    assert "orders" not in stage.cluster.topics
 
 
 async def test_mandatory_fact_of_a_draft_is_verified_without_a_prompt(tmp_path: Path) -> None:
@@ -349,16 +351,16 @@ async def test_mandatory_fact_of_a_draft_is_verified_without_a_prompt(tmp_path: 
 async def test_saved_definition_has_the_changes_made_during_the_prompt(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     plan = await stage.plan(DeleteTopic("orders"))
-    stage.admin.overrides = AsyncMock(return_value={"segment.ms": "7"})
+    stage.cluster.admin.overrides = AsyncMock(return_value={"segment.ms": "7"})
     outcome = await stage.operator.apply(as_reviewed(plan), typed="orders")
     assert load_definition(outcome.saved_to[0]).configs == {"segment.ms": "7"}
 
 
 async def test_reset_to_earliest_follows_the_log_start(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
-    cluster = InMemoryCluster(stage.admin)
+    cluster = stage.cluster
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.EARLIEST))
-    cluster.first = 6
+    cluster.expire(6)
     assert (await refusal(stage, plan), set(stage.offsets.values())) == (None, {6})
     assert {move["after"] for move in stage.audited["moves"]} == {6}
 
@@ -366,8 +368,7 @@ async def test_reset_to_earliest_follows_the_log_start(tmp_path: Path) -> None:
 async def test_bulk_refusal_names_the_topic_that_is_internal(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     names = ("orders", "others")
-    InMemoryCluster(stage.admin)
-    stage.admin.topics["others"] = replace(stage.admin.topics["others"], is_internal=True)
+    stage.cluster.internal.add("others")
     configs = build_config_change([*map(ConfigOwner.topic, names)], {"retention.ms": "5"})
     for change in (DeleteTopics(tuple(map(DeleteTopic, names))), configs):
         assert [one.message.split()[0] for one in (await stage.plan(change)).refusals] == ["others"]
@@ -376,7 +377,6 @@ async def test_bulk_refusal_names_the_topic_that_is_internal(tmp_path: Path) -> 
 @pytest.mark.parametrize("change", [DeleteTopic("orders"), DeleteRecords("orders", 5)])
 async def test_groups_that_go_offline_refuse_a_deletion_once(tmp_path: Path, monkeypatch, change) -> None:
     stage = Stage(tmp_path)
-    InMemoryCluster(stage.admin)
     plan = await stage.plan(change)
     offline = AsyncMock(return_value=Coverage(leaders=(-1,), offline=frozenset({0})))
     monkeypatch.setattr("ktui.adapters.groups.directory.read_coverage", offline)
@@ -388,7 +388,7 @@ async def test_groups_that_go_offline_refuse_a_deletion_once(tmp_path: Path, mon
 
 async def test_advice_to_ignore_a_dispute_admits_that_there_is_no_backup(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
-    stage.admin.topics["orders"] = in_doubt(stage, Verdict.DISPUTED)
+    dispute(stage)
     text = await stage.refused(DeleteTopic("orders", backup_directory=tmp_path))
     *_, (prose, _, command), _ = split_commands(text)
     assert command.words == ("topic", "delete", "orders", disputes.IGNORE_DISPUTE)

@@ -25,7 +25,6 @@ from ktui.adapters.changes.preconditions import Precondition, safeguard, unchang
 from ktui.adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.changes.waiting import WaitPolicy
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import GuardError, NoResponseError, NotSupportedError, RequestError
@@ -33,11 +32,11 @@ from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.adapters.schemas.subjects import SubjectVersion
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.examples import CONNECT, EXAMPLES, REGISTRY
-from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
-from tests.adapters.changes.in_memory_groups import READ, InMemoryGroups
-from tests.adapters.changes.in_memory_quotas import ALICE
 from tests.adapters.changes.operations.group_stage import MEMBER
+from tests.adapters.changes.scenarios import ALICE, READ, with_billing
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import SECOND_ID
+from tests.support.clusters.simulated.users import OLD
 from tests.support.virtual_time import run_virtual
 from tests.tools.mutation.mutants import target_files
 
@@ -82,49 +81,42 @@ class Review:
 
     def __init__(self, name: str, release: str, directory: Path, patch: pytest.MonkeyPatch) -> None:
         is_zookeeper = release < "4" and Mode.ZOOKEEPER in EXAMPLES[name].modes
-        self.admin = FakeAdmin(Mode.ZOOKEEPER if is_zookeeper else Mode.KRAFT, release)
+        self.cluster = SimulatedCluster(mode=Mode.ZOOKEEPER if is_zookeeper else Mode.KRAFT, release=release)
         self.name = name
         self.patch = patch
         self.change = EXAMPLES[name].change
         self.paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
         self.executor = ChangeExecutor(
-            self.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(1, 0.5)
+            self.cluster.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(1, 0.5)
         )
         directory.mkdir()
-        EXAMPLES[name].prepare(self.admin)
+        CONNECT.sent.clear()
+        REGISTRY.sent.clear()
+        EXAMPLES[name].prepare(self.cluster)
         match name:
             case "delete-topic" | "delete-topics":
-                InMemoryGroups(self.admin)
+                with_billing(self.cluster)
             case "restore-topic":
-                InMemoryGroups(self.admin, {"backup-billing": {}})
+                with_billing(self.cluster)
+                self.cluster.groups = {"backup-billing": {}}
                 file = Path(shutil.copy(self.change.file, directory))
                 self.change = replace(self.change, file=file, all_groups=True)
             case "delete-records":
-                InMemoryGroups(self.admin)
+                with_billing(self.cluster)
                 self.change = DeleteRecords("orders", time_ms=5)
             case "reset-offsets":  # Retention would put the earliest offset out of range.
                 self.change = replace(self.change, aim=ResetTarget.OFFSET, value=6)
             case "finalize-upgrade":
                 self.change = replace(self.change, release_version=release)
             case "alter-config":
-                self.cluster.topics["orders"][MIN_ISR] = "2"
+                self.cluster.configs["orders"][MIN_ISR] = "2"
                 self.change = replace(self.change, sets={**self.change.sets, MIN_ISR: "1"})
+            case "cancel-reassignment":
+                self.cluster.configs["orders"]["unclean.leader.election.enable"] = "true"
             case "reassign":
-                self.admin.put("orders", ((1, 2, 3),))
+                self.cluster.put("orders", ((1, 2, 3),))
                 self.cluster.moving["orders", 0] = ((3,), ())
                 self.change = Reassign({("orders", 0): (1,)})
-
-    def fake(self, api: ApiKey) -> Any:
-        """Return the in-memory server of a request, or None."""
-        return getattr(self.admin.link.responses.get(api), "__self__", None)
-
-    @property
-    def cluster(self) -> InMemoryCluster:
-        return self.fake(ApiKey.DELETE_RECORDS)
-
-    @property
-    def groups(self) -> InMemoryGroups:
-        return self.fake(ApiKey.LIST_GROUPS)
 
     async def show(self) -> None:
         self.plan = await self.executor.plan(self.change)
@@ -132,19 +124,15 @@ class Review:
     async def confirm(self) -> None:
         await self.executor.apply(as_reviewed(self.plan), typed=self.plan.confirmation.expected)
 
-    def set_topic(self, **fields: Any) -> None:
-        self.admin.topics["orders"] = replace(self.admin.topics["orders"], **fields)
+    def recreate_topic(self) -> None:
+        self.cluster.topic_ids["orders"] = SECOND_ID
 
     def set_partition(self, **fields: Any) -> None:
-        first, *others = self.admin.topics["orders"].partitions
-        self.set_topic(partitions=(replace(first, **fields), *others))
+        self.cluster.edit("orders", 0, **fields)
 
 
 def strand_partition(review: Review) -> None:
-    review.set_partition(leader=-1, isr=())
-    row = {"partition_index": 0, "leader_id": -1, "eligible_leader_replicas": [2], "last_known_elr": []}
-    response = {"topics": [{"name": "orders", "partitions": [row]}], "next_cursor": None}
-    review.admin.link.set_handler(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
+    review.set_partition(leader=-1, isr=(), eligible=(2,))
 
 
 def start_reassignment(review: Review) -> None:
@@ -163,40 +151,36 @@ def move_connector(text: str) -> None:
 
 
 VIOLATIONS: dict[str, Callable[[Review], object]] = {
-    "ACLs": lambda r: r.groups.rules.clear(),
-    "blockers": lambda r: r.admin.brokers.pop(3),
+    "ACLs": lambda r: r.cluster.acls.clear(),
+    "blockers": lambda r: r.cluster.brokers.remove(3),
     "compatibility level": lambda _: REGISTRY._rules.update({"orders-value": "NONE"}),
-    "configs": lambda r: r.cluster.topics["orders"].update({"retention.ms": "-1"}),
+    "configs": lambda r: r.cluster.configs["orders"].update({"retention.ms": "-1"}),
     "configuration": lambda _: CONNECT._values.update(topics="b"),
     "connector offsets": lambda _: move_connector("orders:0=900"),
-    "consumers": lambda r: r.groups.offsets.update(flink={("orders", 0): 0}),
-    "credentials": lambda r: r.fake(ApiKey.ALTER_USER_SCRAM_CREDENTIALS).users.update(
-        {r.change.user: {"SCRAM-SHA-256": (5000, "")}}
-    ),
-    "cutoffs": lambda r: r.patch.setattr(r.cluster, "end", 0),
+    "consumers": lambda r: r.cluster.groups.update(flink={("orders", 0): 0}),
+    "credentials": lambda r: r.cluster.users.update({r.change.user: {"SCRAM-SHA-256": (5000, "")}}),
+    "cutoffs": lambda r: r.cluster.fill(end=0),
     "eligible leaders": strand_partition,
     "file": lambda r: r.change.file.write_bytes(b""),
-    "free name": lambda r: r.admin.put("orders", ((1,),)),
-    "group": lambda r: r.groups.members.update({max(r.groups.offsets): [MEMBER]}),
-    "group offsets": lambda r: r.groups.offsets["billing"].update({("orders", 0): 9}),
-    "hanging producer": lambda r: r.patch.setattr(r.fake(ApiKey.DESCRIBE_PRODUCERS), "coordinator_epoch", 5),
+    "free name": lambda r: r.cluster.put("orders", ((1,),)),
+    "group": lambda r: r.cluster.members.update({max(r.cluster.groups): [MEMBER]}),
+    "group offsets": lambda r: r.cluster.groups["billing"].update({("orders", 0): 9}),
+    "hanging producer": lambda r: setattr(r.cluster, "coordinator_epoch", 5),
     "in-sync replicas": lambda r: r.set_partition(leader=3, isr=(3,)),
-    "log start offsets": lambda r: r.patch.setattr(r.cluster, "first", 11),
-    "min ISR": lambda r: r.cluster.topics["orders"].update({MIN_ISR: "2"}),
-    "offline replicas": lambda r: r.admin.brokers.pop(2),
-    "quorum": lambda r: r.fake(ApiKey.DESCRIBE_QUORUM).silent_ms.update({102: 60_000, 104: 60_000}),
-    "quotas": lambda r: r.fake(ApiKey.ALTER_CLIENT_QUOTAS).quotas[ALICE].update(producer_byte_rate=1.0),
+    "log start offsets": lambda r: r.cluster.expire(11),
+    "min ISR": lambda r: r.cluster.configs["orders"].update({MIN_ISR: "2"}),
+    "offline replicas": lambda r: r.cluster.brokers.remove(2),
+    "quorum": lambda r: r.cluster.silent_ms.update({102: 60_000, 104: 60_000}),
+    "quotas": lambda r: r.cluster.quotas[ALICE].update(producer_byte_rate=1.0),
     "reassignment": start_reassignment,
-    "records": lambda r: r.patch.setattr(r.cluster, "end", 11),
+    "records": lambda r: r.cluster.fill(end=11),
     "references": lambda r: r.patch.setattr(
         REGISTRY, "referenced_by", lambda _: (SubjectVersion("other", 1),)
     ),
     "replicas": lambda r: r.set_partition(replicas=(3, 1)),
-    "stopped broker": lambda r: r.admin.brokers.update({9: "nine:9092"}),
-    "topic": lambda r: r.set_topic(id=SECOND_ID),
-    "transaction": lambda r: r.patch.setattr(
-        r.fake(ApiKey.DESCRIBE_PRODUCERS).states["payer"], "started_at", 2_000
-    ),
+    "stopped broker": lambda r: r.cluster.brokers.add(9),
+    "topic": lambda r: r.recreate_topic(),
+    "transaction": lambda r: r.patch.setattr(r.cluster.transactions["payer"], "started_at", 2_000),
     "unfinished balance": start_balance,
     "versions": lambda _: REGISTRY._texts.append('"int"'),
     "worker's cluster": lambda r: r.patch.setattr(CONNECT, "cluster_id", AsyncMock(return_value="other")),
@@ -205,21 +189,21 @@ VIOLATIONS: dict[str, Callable[[Review], object]] = {
 
 def carry_on(review: Review) -> None:
     """Produce, consume, and change resources that the plan does not concern."""
-    review.admin.put("unrelated", ((1,),), topic_id=SECOND_ID)
+    review.cluster.put("unrelated", ((1,),), topic_id=SECOND_ID)
     REGISTRY._rules["unrelated"] = "NONE"
     if review.name != "reset-connector-offsets":
         move_connector("unrelated:0=1")
-    if cluster := review.cluster:
-        cluster.topics["orders"]["flush.ms"] = "5"
-        cluster.first += 1
-        cluster.end += 0 if review.name in ("delete-topic", "delete-topics", "elect-unclean") else 100
-    if groups := review.groups:
-        groups.offsets["unrelated"] = {("unrelated", 0): 1}
-        groups.rules.append(replace(READ, principal="User:unrelated"))
-    if quotas := review.fake(ApiKey.ALTER_CLIENT_QUOTAS):
-        quotas.quotas[(("user", "unrelated"),)] = {"producer_byte_rate": 1.0}
-    if users := review.fake(ApiKey.ALTER_USER_SCRAM_CREDENTIALS):
-        users.users["unrelated"] = users.users["ann"]
+    cluster = review.cluster
+    if review.name not in ("create-topic", "restore-topic", "send-back"):
+        cluster.configs.setdefault("orders", {})["flush.ms"] = "5"
+        cluster.expire(1)
+        if review.name not in ("delete-topic", "delete-topics", "elect-unclean"):
+            cluster.fill(end=110)
+    cluster.groups["unrelated"] = {("unrelated", 0): 1}
+    if cluster.acls is not None:
+        cluster.acls.append(replace(READ, principal="User:unrelated"))
+    cluster.quotas[(("user", "unrelated"),)] = {"producer_byte_rate": 1.0}
+    cluster.users["unrelated"] = {"SCRAM-SHA-256": (8192, OLD)}
 
 
 @pytest.mark.parametrize("age", ["old", "new"])
@@ -233,9 +217,11 @@ def test_only_a_violated_precondition_refuses_a_reviewed_plan(name, age, tmp_pat
         with pytest.raises((GuardError, RequestError)) as refused:
             await review.confirm()
         assert [phase for phase, _ in phases(review.paths)] == ["refused"], fact
-        assert (review.admin.sent, review.admin.link.changes, review.admin.writer_made.stored) == ([], [], [])
+        assert (review.cluster.changes, CONNECT.sent, REGISTRY.sent) == ([], [], [])
         with pytest.raises(refused.type):  # No other precondition stood in for this one.
-            await next(each for each in review.plan.preconditions if each.name == fact).verify(review.admin)
+            await next(each for each in review.plan.preconditions if each.name == fact).verify(
+                review.cluster.admin
+            )
 
     async def run() -> None:
         review = Review(name, release, tmp_path / "ordinary", monkeypatch)
@@ -273,12 +259,12 @@ async def test_subclass_can_extend_the_recheck(tmp_path, monkeypatch) -> None:
     await review.show()
     with pytest.raises(GuardError):
         await review.confirm()
-    review.set_topic(id=SECOND_ID)
+    review.recreate_topic()
     with pytest.raises(RequestError):
         await review.confirm()
 
 
-async def test_in_memory_cluster_lacks_the_requests_that_its_release_lacks(tmp_path, monkeypatch) -> None:
+async def test_simulated_cluster_lacks_the_requests_that_its_release_lacks(tmp_path, monkeypatch) -> None:
     with pytest.raises(NotSupportedError):
         await Review("fence-producer", "2.8", tmp_path / "state", monkeypatch).show()
 
@@ -306,9 +292,9 @@ async def test_operation_refuses_without_the_executor(name, release, fact, tmp_p
     review = Review(name, release, tmp_path / "state", monkeypatch)
     await review.show()
     VIOLATIONS[fact](review)
-    identity = await review.admin.identity()
+    identity = await review.cluster.admin.identity()
     context = PlanContext(
-        review.admin, ConnectionConfig(), identity, ClusterSnapshot(), None, tmp_path / "state"
+        review.cluster.admin, ConnectionConfig(), identity, ClusterSnapshot(), None, tmp_path / "state"
     )
     direct = await refusals(OPERATIONS_BY_NAME[name].plan(context, review.change))
     assert len(direct) == 1
@@ -316,37 +302,39 @@ async def test_operation_refuses_without_the_executor(name, release, fact, tmp_p
 
 
 @pytest.mark.parametrize("declare", [safeguard, lambda name, read: unchanged(name, 1, read, "Not done")])
-async def test_unreadable_fact_refuses_unless_it_is_advisory(admin, declare) -> None:
+async def test_unreadable_fact_refuses_unless_it_is_advisory(cluster, declare) -> None:
     fact = declare("fact", AsyncMock(side_effect=NoResponseError("timed out")))
-    await replace(fact, is_advisory=True).verify(admin)
+    await replace(fact, is_advisory=True).verify(cluster.admin)
     with pytest.raises(NoResponseError):
-        await fact.verify(admin)
+        await fact.verify(cluster.admin)
 
 
-async def test_first_refusal_of_a_safeguard_is_raised(admin) -> None:
+async def test_first_refusal_of_a_safeguard_is_raised(cluster) -> None:
     refusals = tuple(GuardRefusal(GuardName.QUORUM, text) for text in ("first", "second"))
     with pytest.raises(GuardError, match="first"):
-        await safeguard("fact", AsyncMock(return_value=((), refusals))).verify(admin)
+        await safeguard("fact", AsyncMock(return_value=((), refusals))).verify(cluster.admin)
 
 
-async def test_each_fact_is_read_once_and_only_namesakes_get_a_task(admin) -> None:
+async def test_each_fact_is_read_once_and_only_namesakes_get_a_task(cluster) -> None:
     reads = []
     caller = asyncio.current_task()
 
     async def read(name, _) -> None:
         reads.append((name, asyncio.current_task() is caller))
 
-    await verify_all(admin, (Precondition(f"fact {name}", None, partial(read, name)) for name in "babc"))
+    await verify_all(
+        cluster.admin, (Precondition(f"fact {name}", None, partial(read, name)) for name in "babc")
+    )
     assert reads == [("b", False), ("b", False), ("a", True), ("c", True)]
 
 
-async def test_first_declared_refusal_wins_over_a_faster_one(admin) -> None:
+async def test_first_declared_refusal_wins_over_a_faster_one(cluster) -> None:
     async def slow(_) -> None:
         await asyncio.sleep(0)
         raise NoResponseError("slow")
 
     with pytest.raises(NoResponseError, match="slow"):
         await verify_all(
-            admin,
+            cluster.admin,
             [safeguard("fact", slow), safeguard("fact", AsyncMock(side_effect=NoResponseError("fast")))],
         )

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.changes.change import CLUSTER_RESOURCE
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
 from ktui.adapters.changes.topic_spec import CreateTopic
@@ -71,17 +72,18 @@ def test_change_cannot_be_modified_after_it_was_confirmed(name: str) -> None:
         "delete-topic",
     ],
 )
-async def test_internal_topic_can_be_repaired_but_not_deleted(admin, operator_of, name: str) -> None:
+async def test_internal_topic_can_be_repaired_but_not_deleted(cluster, operator_of, name: str) -> None:
     assert bool(await operator_of().refusals(EXAMPLES[name].internal)) == name.startswith("delete")
 
 
 @pytest.mark.parametrize("name", ["delete-topic", "delete-topics", "delete-records"])
 async def test_delete_permission_on_the_cluster_covers_topics_but_not_records(
-    admin, operator_of, name: str
+    cluster, operator_of, name: str
 ) -> None:
-    admin.granted = {
-        (SubjectKind.TOPIC, "orders"): frozenset(),
-        (SubjectKind.CLUSTER, CLUSTER_RESOURCE): frozenset({AclOperation.DELETE}),
+    cluster.create("orders")
+    cluster.granted = {
+        (ResourceKind.TOPIC, "orders"): frozenset(),
+        (ResourceKind.CLUSTER, CLUSTER_RESOURCE): frozenset({AclOperation.DELETE}),
     }
     assert bool(await operator_of().refusals(EXAMPLES[name].change)) == (name == "delete-records")
 

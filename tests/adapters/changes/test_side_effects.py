@@ -22,11 +22,11 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import GuardError, NoResponseError
 from ktui.adapters.placement.model import Move
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import kraft, partition, topic
 
 MIN_ISR = "min.insync.replicas"
@@ -37,10 +37,12 @@ CANCEL = CancelReassignment({"orders": (0,)})
 
 
 @pytest.fixture(autouse=True)
-def cluster(admin: FakeAdmin) -> InMemoryCluster:
+def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
     for name in ("orders", "others"):
-        admin.put(name, ((2, 3),))
-    return InMemoryCluster(admin, {name: {MIN_ISR: "2"} for name in admin.topics})
+        cluster.put(name, ((2, 3),))
+    cluster.fill()
+    cluster.configs |= {name: {MIN_ISR: "2"} for name in cluster.topics}
+    return cluster
 
 
 @pytest.fixture
@@ -48,12 +50,12 @@ def executor(operator_of: Callable[[], ChangeExecutor]) -> ChangeExecutor:
     return operator_of()
 
 
-def degrade(admin: FakeAdmin, leader: int, isr: tuple[int, ...], **candidates: list[int]) -> None:
-    orders = admin.topics["orders"]
-    admin.topics["orders"] = replace(orders, partitions=(partition(0, (2, 3), isr, leader=leader),))
+def degrade(cluster: SimulatedCluster, leader: int, isr: tuple[int, ...], **candidates: list[int]) -> None:
+    cluster.put("orders", ((2, 3),))
+    cluster.edit("orders", isr=tuple(isr), leader=leader)
     row = {"partition_index": 0, "leader_id": leader, "eligible_leader_replicas": [], "last_known_elr": []}
     response = {"topics": [{"name": "orders", "partitions": [row | candidates]}], "next_cursor": None}
-    admin.link.set_handler(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
+    cluster.intercept(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
 
 
 @pytest.mark.parametrize("field", ["eligible_leader_replicas", "last_known_elr"])
@@ -67,17 +69,17 @@ def degrade(admin: FakeAdmin, leader: int, isr: tuple[int, ...], **candidates: l
     ],
 )
 async def test_min_isr_is_not_written_while_an_offline_partition_has_a_candidate(
-    admin: FakeAdmin, cluster: InMemoryCluster, executor: ChangeExecutor, change: AlterConfig, field: str
+    cluster: SimulatedCluster, executor: ChangeExecutor, change: AlterConfig, field: str
 ) -> None:
-    cluster.brokers[""] = {MIN_ISR: "2"}
+    cluster.broker_configs[""] = {MIN_ISR: "2"}
     earlier = await executor.plan(change)
-    degrade(admin, -1, (), **{field: [3]})
+    degrade(cluster, -1, (), **{field: [3]})
     plan = await executor.plan(change)
     assert (earlier.refusals, [each.guard for each in plan.refusals]) == ((), [GuardName.CLEAN_ELECTION])
     for either in (earlier, plan):
         with pytest.raises(GuardError, match="start broker 3"):
             await executor.apply(either, typed="yes")
-    assert admin.link.changes == []
+    assert cluster.changes == []
 
 
 @pytest.mark.parametrize(
@@ -90,9 +92,9 @@ async def test_min_isr_is_not_written_while_an_offline_partition_has_a_candidate
     ],
 )
 async def test_overridden_or_harmless_change_is_applied_during_an_outage(
-    admin: FakeAdmin, executor: ChangeExecutor, change: AlterConfig
+    cluster: SimulatedCluster, executor: ChangeExecutor, change: AlterConfig
 ) -> None:
-    degrade(admin, -1, (), eligible_leader_replicas=[3])
+    degrade(cluster, -1, (), eligible_leader_replicas=[3])
     assert (await executor.apply(await executor.plan(change), typed="yes")).is_done
 
 
@@ -100,29 +102,37 @@ async def test_overridden_or_harmless_change_is_applied_during_an_outage(
     ("isr", "is_readable", "refusals"), [((), False, 1), ((2,), False, 0), ((2,), True, 0)]
 )
 async def test_only_an_empty_isr_is_refused_without_a_known_elr(
-    admin: FakeAdmin, executor: ChangeExecutor, isr: tuple[int, ...], is_readable: bool, refusals: int
+    cluster: SimulatedCluster,
+    executor: ChangeExecutor,
+    isr: tuple[int, ...],
+    is_readable: bool,
+    refusals: int,
 ) -> None:
-    degrade(admin, -1, isr)
-    admin.link.breaks = set() if is_readable else {ApiKey.DESCRIBE_TOPIC_PARTITIONS}
+    degrade(cluster, -1, isr)
+    cluster.disconnects_after = set() if is_readable else {ApiKey.DESCRIBE_TOPIC_PARTITIONS}
     assert len((await executor.plan(LOWER)).refusals) == refusals
 
 
 @pytest.mark.parametrize("has_elr", [True, False])
 async def test_min_isr_is_not_written_if_the_metadata_is_unreadable(
-    admin: FakeAdmin, executor: ChangeExecutor, monkeypatch: pytest.MonkeyPatch, has_elr: bool
+    cluster: SimulatedCluster, executor: ChangeExecutor, monkeypatch: pytest.MonkeyPatch, has_elr: bool
 ) -> None:
     if has_elr:
-        degrade(admin, -1, (), eligible_leader_replicas=[3])
-    monkeypatch.setattr(admin, "describe_topics", AsyncMock(side_effect=NoResponseError("no response")))
+        degrade(cluster, -1, (), eligible_leader_replicas=[3])
+    else:
+        cluster.disable(ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+    monkeypatch.setattr(
+        cluster.admin, "describe_topics", AsyncMock(side_effect=NoResponseError("no response"))
+    )
     change = AlterConfig(ConfigOwner.all_brokers(), {MIN_ISR: "1"})
     assert bool((await executor.plan(change)).refusals) == has_elr
     assert not (await executor.plan(replace(change, ignores_elr=True))).refusals
 
 
 async def test_plan_names_the_replicas_that_lose_their_eligibility(
-    admin: FakeAdmin, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
-    degrade(admin, 2, (2,), eligible_leader_replicas=[3])
+    degrade(cluster, 2, (2,), eligible_leader_replicas=[3])
     plan = await executor.plan(LOWER)
     assert plan.refusals == ()
     assert "orders-0 on broker 3" in plan.warnings[0]
@@ -140,19 +150,21 @@ async def test_plan_names_the_replicas_that_lose_their_eligibility(
     ],
 )
 async def test_cancellation_is_refused_if_the_controller_may_elect_a_stale_replica(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
     executor: ChangeExecutor,
     mode: Mode,
     isr: tuple[int, ...],
     configs: dict[str, str],
     is_refused: bool,
 ) -> None:
-    cluster.admin.mode = mode
-    cluster.topics["orders"] = configs
+    cluster.mode = mode
+    cluster.configs["orders"] = configs
+    if not configs:
+        cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     cluster.moving["orders", 0] = ((3,), (2,))
     earlier = await executor.plan(CANCEL)
-    degrade(cluster.admin, next(iter(isr), -1), isr)
-    cluster.moving["orders", 0], cluster.reassignment_polls = ((3,), (2,)), -10  # Still running.
+    degrade(cluster, next(iter(isr), -1), isr)
+    cluster.moving["orders", 0] = ((3,), (2,))
     assert bool((await executor.plan(CANCEL)).refusals) == is_refused
     assert not (await executor.plan(replace(CANCEL, allows_unclean=True))).refusals
     if is_refused:
@@ -171,18 +183,18 @@ async def test_cancellation_is_refused_if_the_controller_may_elect_a_stale_repli
     ],
 )
 async def test_reassignment_is_not_replaced_if_that_deletes_every_in_sync_replica(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
     executor: ChangeExecutor,
     mode: Mode,
     isr: tuple[int, ...],
     target: tuple[int, ...],
     is_refused: bool,
 ) -> None:
-    cluster.admin.mode = mode
-    cluster.moving["orders", 0], cluster.reassignment_polls = ((3,), ()), -10  # Still running.
+    cluster.mode = mode
+    cluster.moving["orders", 0] = ((3,), ())
     change = Reassign({("orders", 0): target}, ignores_min_isr=True)
     earlier = await executor.plan(change)
-    degrade(cluster.admin, isr[0], isr)
+    degrade(cluster, isr[0], isr)
     assert (earlier.refusals, bool((await executor.plan(change)).refusals)) == ((), is_refused)
     if is_refused:
         with pytest.raises(GuardError, match="orders-0"):
@@ -191,14 +203,14 @@ async def test_reassignment_is_not_replaced_if_that_deletes_every_in_sync_replic
 
 @pytest.mark.parametrize("mode", [Mode.KRAFT, Mode.ZOOKEEPER])
 async def test_batched_run_never_sends_a_cancellation_that_needs_an_unclean_election(
-    admin: FakeAdmin, mode: Mode
+    cluster: SimulatedCluster, mode: Mode
 ) -> None:
-    admin.mode = mode
-    degrade(admin, -1, ())
-    context = ApplyContext(admin, WaitPolicy(), 1.0, lambda _: None)
+    cluster.mode = mode
+    degrade(cluster, -1, ())
+    context = ApplyContext(cluster.admin, WaitPolicy(), 1.0, lambda _: None)
     results = await cancel_moves(context, [Move(("orders", 0), (2,), (3,), None)])
     assert results["orders", 0].code
-    assert admin.link.changes == []
+    assert cluster.changes == []
 
 
 async def test_reassignment_plan_names_offline_partitions(executor: ChangeExecutor) -> None:
@@ -208,9 +220,9 @@ async def test_reassignment_plan_names_offline_partitions(executor: ChangeExecut
 
 
 async def test_plan_to_add_partitions_mentions_a_running_reassignment(
-    cluster: InMemoryCluster, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
-    degrade(cluster.admin, 2, (2,))
+    degrade(cluster, 2, (2,))
     cluster.moving["orders", 0] = ((3,), (2,))
     assert any(
         "reassign" in warning for warning in (await executor.plan(AddPartitions("orders", 2))).warnings
@@ -219,19 +231,19 @@ async def test_plan_to_add_partitions_mentions_a_running_reassignment(
 
 @pytest.mark.parametrize("key", ["remote.storage.enable", "confluent.tier.enable", "redpanda.remote.write"])
 async def test_deletion_plan_warns_about_tiered_storage_that_is_not_an_override(
-    cluster: InMemoryCluster, executor: ChangeExecutor, key: str
+    cluster: SimulatedCluster, executor: ChangeExecutor, key: str
 ) -> None:
     local = await executor.plan(DeleteTopic("orders"))
-    cluster.topics["orders"][key] = "true"
+    cluster.configs["orders"][key] = "true"
     assert len((await executor.plan(DeleteTopic("orders"))).warnings) == len(local.warnings) + 1
 
 
 @pytest.mark.parametrize("mode", [Mode.KRAFT, Mode.ZOOKEEPER])
 async def test_deletion_plan_mentions_a_reassignment_only_if_the_controller_waits_for_it(
-    cluster: InMemoryCluster, executor: ChangeExecutor, mode: Mode
+    cluster: SimulatedCluster, executor: ChangeExecutor, mode: Mode
 ) -> None:
-    degrade(cluster.admin, 2, (2,))
-    cluster.admin.mode = mode
+    degrade(cluster, 2, (2,))
+    cluster.mode = mode
     cluster.moving["orders", 0] = ((3,), (2,))
     plan = await executor.plan(DeleteTopic("orders"))
     assert any("reassignment" in warning for warning in plan.warnings) == (mode is Mode.ZOOKEEPER)
@@ -239,9 +251,9 @@ async def test_deletion_plan_mentions_a_reassignment_only_if_the_controller_wait
 
 @pytest.mark.parametrize("isr", [(2,), (2, 3)])
 async def test_plan_to_delete_records_names_partitions_with_a_replica_that_keeps_them(
-    cluster: InMemoryCluster, executor: ChangeExecutor, isr: tuple[int, ...]
+    cluster: SimulatedCluster, executor: ChangeExecutor, isr: tuple[int, ...]
 ) -> None:
-    degrade(cluster.admin, 2, isr)
+    degrade(cluster, 2, isr)
     plan = await executor.plan(DeleteRecords("orders", offset=5))
     assert any("orders-0" in warning for warning in plan.warnings) == (len(isr) == 1)
 
@@ -256,12 +268,17 @@ async def test_plan_to_delete_records_names_partitions_with_a_replica_that_keeps
     ],
 )
 async def test_plan_names_the_partitions_whose_isr_is_below_the_new_min_isr(
-    admin: FakeAdmin, executor: ChangeExecutor, owner: ConfigOwner, value: str, inherits: bool, warns: bool
+    cluster: SimulatedCluster,
+    executor: ChangeExecutor,
+    owner: ConfigOwner,
+    value: str,
+    inherits: bool,
+    warns: bool,
 ) -> None:
     if inherits:
         await executor.apply(await executor.plan(AlterConfig(ORDERS, deletes=(MIN_ISR,))), typed="yes")
     else:
         await executor.apply(await executor.plan(AlterConfig(ORDERS, {MIN_ISR: "1"})), typed="yes")
-    degrade(admin, 2, (2,))
+    degrade(cluster, 2, (2,))
     plan = await executor.plan(AlterConfig(owner, {MIN_ISR: value}))
     assert any("orders-0 will reject" in harm.message for harm in plan.harms) is warns

@@ -3,40 +3,44 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 
 import pytest
 
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.changes.waiting import WaitPolicy
-from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.common.errors import AuthorizationError, RequestError
-from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
+from ktui.adapters.common.errors import RequestError
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import FIRST_ID, SECOND_ID
 
 BRIEF = WaitPolicy(0.05, 0.005)
-OLD = TopicDescription("orders", FIRST_ID, False, ())
-NEW = replace(OLD, id=SECOND_ID)
+OLD = FIRST_ID
+NEW = SECOND_ID
 
 
-class Brokers(FakeAdmin):
-    """`poll_responses` holds the brokers' responses for each poll. The last entry repeats."""
+async def run_check(*polls: Sequence[bytes | None], release: str | None = None) -> int:
+    """Run the check and return how often it queried the brokers.
 
-    def __init__(self, *poll_responses: Sequence[TopicDescription | None]) -> None:
-        super().__init__()
-        self.poll_responses = list(poll_responses)
-        self.requests = 0
+    Each poll has the topic ID that each broker reports, or None if it lacks the topic. The last poll repeats.
+    """
+    cluster = SimulatedCluster(len(polls[0]), mode=Mode.ZOOKEEPER, release=release)
+    queried: list[int] = []
 
-    async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
-        self.requests += 1
-        return self.poll_responses.pop(0) if len(self.poll_responses) > 1 else self.poll_responses[0]
+    def show_next_poll(request) -> None:
+        if request.topics:
+            return
+        # The brokers are listed before each poll.
+        for broker, topic_id in enumerate(polls[min(len(queried), len(polls) - 1)], 1):
+            cluster.freeze(broker)
+            if topic_id is not None:
+                cluster.frozen[broker].put("orders", ((1,),), topic_id=topic_id)
+        queried.append(1)
 
-
-async def run_check(*descriptions: Sequence[TopicDescription | None]) -> int:
-    """Run the check and return how often it queried the brokers."""
-    brokers = Brokers(*descriptions)
-    await check_topic_unchanged(brokers, "orders", FIRST_ID, BRIEF)
-    return brokers.requests
+    cluster.intercept(ApiKey.METADATA, show_next_poll)
+    await check_topic_unchanged(cluster.admin, "orders", None if release else FIRST_ID, BRIEF)
+    return len(queried)
 
 
 async def test_topic_id_check_passes_without_a_retry_if_all_brokers_report_the_expected_id() -> None:
@@ -68,28 +72,24 @@ async def test_check_for_a_recreated_topic_fails_if_the_topic_no_longer_exists()
         await run_check([None, None])
 
 
-async def test_check_for_a_recreated_topic_is_skipped_if_describe_is_denied() -> None:
-    class Hidden(Brokers):
-        async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
-            raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
-
-    await check_topic_unchanged(Hidden([]), "orders", FIRST_ID, BRIEF)
+async def test_check_for_a_recreated_topic_is_skipped_if_describe_is_denied(cluster) -> None:
+    cluster.hidden.add("orders")
+    await check_topic_unchanged(cluster.admin, "orders", FIRST_ID, BRIEF)
 
 
 async def test_check_for_a_recreated_topic_tests_only_existence_if_the_cluster_has_no_topic_ids() -> None:
-    bare = replace(OLD, id=None)
-    await check_topic_unchanged(Brokers([bare, bare]), "orders", None, BRIEF)
+    await run_check([OLD, NEW], release="2.7")
     with pytest.raises(RequestError, match="Topic orders does not exist"):
-        await check_topic_unchanged(Brokers([None, None]), "orders", None, BRIEF)
+        await run_check([None, None], release="2.7")
 
 
 @pytest.mark.parametrize("check", [require_topic, check_topic_unchanged])
-@pytest.mark.parametrize("topic_id", [bytes(16), SECOND_ID], ids=["lower", "higher"])
-async def test_any_other_topic_id_is_refused_and_named(admin, check, topic_id) -> None:
-    admin.put("orders", ((1,),), topic_id=topic_id)
-    await check(admin, "orders", bytes(bytearray(topic_id)))
+@pytest.mark.parametrize("topic_id", [bytes(15) + b"\2", SECOND_ID], ids=["lower", "higher"])
+async def test_any_other_topic_id_is_refused_and_named(cluster, check, topic_id) -> None:
+    cluster.put("orders", ((1,),), topic_id=topic_id)
+    await check(cluster.admin, "orders", bytes(bytearray(topic_id)))
     with pytest.raises(RequestError, match=topic_id_text(topic_id)):
-        await check(admin, "orders", FIRST_ID)
+        await check(cluster.admin, "orders", FIRST_ID)
 
 
 async def test_brokers_that_agree_on_a_new_topic_are_not_asked_again() -> None:

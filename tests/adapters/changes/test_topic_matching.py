@@ -128,7 +128,7 @@ async def test_each_batch_of_a_config_change_is_checked_again(
 
     def recreate(progress) -> None:
         if is_recreated and progress.if_interrupted:
-            stage.admin.put("others", ((1,),), topic_id=b"x" * 16)
+            stage.cluster.put("others", ((1,),), topic_id=b"x" * 16)
 
     outcome = await stage.operator.apply(plan, typed="change 2 topics", report=recreate)
     assert outcome.is_done is not is_recreated

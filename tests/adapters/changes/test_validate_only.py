@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import NotSupportedError
 from tests.adapters.changes.examples import EXAMPLES
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 
 class SentError(Exception):
@@ -20,13 +19,11 @@ class SentError(Exception):
 
 
 def admin_of(release, mode):
-    ranges = FakeAdmin(release=release, mode=mode).api_versions()
-    if mode is Mode.UNKNOWN:  # The broker is also the active controller.
-        del ranges[ApiKey.DESCRIBE_QUORUM]
-    link = Mock(versions=AsyncMock(return_value=ranges), request=AsyncMock(side_effect=SentError))
-    admin = BrokerAdmin(Mock())
-    admin.client.on_controller = lambda send, timeout_s: send(link)
-    return admin
+    """In an unknown mode, the broker is also the active controller."""
+    cluster = SimulatedCluster(release=release, mode=mode)
+    for api in (ApiKey.CREATE_TOPICS, ApiKey.CREATE_PARTITIONS):
+        cluster.intercept(api, Mock(side_effect=SentError))
+    return cluster.admin
 
 
 @pytest.mark.parametrize(

@@ -27,21 +27,22 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from ktui.adapters.parsing.fields import FieldTimeContext
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_quorum import LOG_END, OTHER_DISK, InMemoryQuorum
+from tests.adapters.changes.scenarios import with_quorum
 from tests.support.broker_faults import OLD_DISK
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.quorum import LOG_END, OTHER_DISK
 from tests.support.virtual_time import run_virtual
 
 DOWN_MS = 60_000
 
 
 @pytest.fixture
-def cluster() -> InMemoryQuorum:
-    return InMemoryQuorum(FakeAdmin())
+def cluster() -> SimulatedCluster:
+    return with_quorum(SimulatedCluster())
 
 
 @pytest.fixture
-def executor(cluster: InMemoryQuorum, tmp_path: Path) -> ChangeExecutor:
+def executor(cluster: SimulatedCluster, tmp_path: Path) -> ChangeExecutor:
     paths = ChangePaths(tmp_path / "audit", tmp_path)
     return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
 
@@ -58,7 +59,7 @@ def executor(cluster: InMemoryQuorum, tmp_path: Path) -> ChangeExecutor:
     ],
 )
 async def test_voter_change_plan_computes_fault_tolerance_from_the_voters_that_are_up(
-    cluster: InMemoryQuorum, executor: ChangeExecutor, change: Change, down: tuple[int, ...], tolerated: str
+    cluster: SimulatedCluster, executor: ChangeExecutor, change: Change, down: tuple[int, ...], tolerated: str
 ) -> None:
     cluster.silent_ms = dict.fromkeys(down, DOWN_MS)
 
@@ -69,18 +70,18 @@ async def test_voter_change_plan_computes_fault_tolerance_from_the_voters_that_a
 
 
 async def test_voter_removal_is_refused_if_another_voter_fails_after_planning(
-    cluster: InMemoryQuorum, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(RemoveVoter(102))
     cluster.silent_ms[103] = DOWN_MS
 
     with pytest.raises(GuardError, match="lose its majority"):
         await executor.apply(plan, typed="yes")
-    assert not cluster.admin.link.changes
+    assert not cluster.changes
 
 
 async def test_voter_change_is_refused_if_the_voters_change_after_planning(
-    cluster: InMemoryQuorum, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     plan = await executor.plan(RemoveVoter(102))
     cluster.voters.remove(103)
@@ -90,7 +91,7 @@ async def test_voter_change_is_refused_if_the_voters_change_after_planning(
 
 
 async def test_voter_change_is_refused_if_it_removes_the_only_voter_or_adds_a_lagging_observer(
-    cluster: InMemoryQuorum, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     cluster.voters = {101}
     cluster.silent_ms = {104: DOWN_MS}
@@ -101,9 +102,9 @@ async def test_voter_change_is_refused_if_it_removes_the_only_voter_or_adds_a_la
 
 
 async def test_plan_warns_about_removing_the_quorum_leader_or_the_only_bootstrap_controller(
-    cluster: InMemoryQuorum, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
-    cluster.bootstrap_servers = "c101:9093"
+    cluster.properties["controller.quorum.bootstrap.servers"] = "127.0.0.1:9101"
 
     of_leader, of_follower = [" ".join((await executor.plan(RemoveVoter(n))).warnings) for n in (101, 102)]
 
@@ -112,11 +113,11 @@ async def test_plan_warns_about_removing_the_quorum_leader_or_the_only_bootstrap
 
 
 async def test_voter_removal_plan_warns_if_the_only_other_bootstrap_controller_is_down(
-    cluster: InMemoryQuorum, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     cluster.voters = {101, 102, 103, 104}
     cluster.silent_ms = {102: DOWN_MS}
-    cluster.bootstrap_servers = "c101:9093,c102:9093"
+    cluster.properties["controller.quorum.bootstrap.servers"] = "127.0.0.1:9101,127.0.0.1:9102"
 
     assert "names none of the remaining" in " ".join((await executor.plan(RemoveVoter(101))).warnings)
 
@@ -127,7 +128,7 @@ async def test_voter_removal_plan_warns_if_the_only_other_bootstrap_controller_i
     ids=["new disk", "previous disk", "two processes"],
 )
 async def test_duplicate_voter_error_suggests_removing_the_voter_if_its_disk_was_replaced(
-    cluster: InMemoryQuorum, executor: ChangeExecutor, voter_ms: int, observer_ms: int, *, is_replaced: bool
+    cluster: SimulatedCluster, executor: ChangeExecutor, voter_ms: int, observer_ms: int, *, is_replaced: bool
 ) -> None:
     cluster.silent_ms = {103: voter_ms}
     cluster.other_disks = {103: observer_ms}
@@ -142,14 +143,14 @@ async def test_duplicate_voter_error_suggests_removing_the_voter_if_its_disk_was
 @pytest.mark.parametrize("is_committed", [False, True])
 @pytest.mark.parametrize("code", [ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER])
 async def test_voter_removal_succeeds_after_a_timeout_only_if_the_new_voter_set_is_committed(
-    cluster: InMemoryQuorum, executor: ChangeExecutor, code: ErrorCode, *, is_committed: bool
+    cluster: SimulatedCluster, executor: ChangeExecutor, code: ErrorCode, *, is_committed: bool
 ) -> None:
     def append_and_fail(_: object) -> dict[str, object]:
         cluster.voters.remove(103)
         cluster.high_watermark = LOG_END if is_committed else LOG_END - 1
         return {"error_code": code}
 
-    cluster.admin.link.responses[ApiKey.REMOVE_RAFT_VOTER] = append_and_fail
+    cluster.intercept(ApiKey.REMOVE_RAFT_VOTER, append_and_fail)
     applying = executor.apply(await executor.plan(RemoveVoter(103)), typed="yes")
 
     if is_committed:
@@ -160,13 +161,15 @@ async def test_voter_removal_succeeds_after_a_timeout_only_if_the_new_voter_set_
 
 
 async def test_voter_addition_sends_the_registered_listener_and_the_observers_directory_id(
-    cluster: InMemoryQuorum, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     await executor.apply(await executor.plan(AddVoter(104)), typed="yes")
 
-    ((api, sent),) = cluster.admin.link.changes
+    ((api, sent),) = cluster.changes
     assert (api, sent.cluster_id, sent.voter_directory_id.int) == (ApiKey.ADD_RAFT_VOTER, "cluster-a", 104)
-    assert [(each.name, each.host, each.port) for each in sent.listeners] == [("CONTROLLER", "c104", 9093)]
+    assert [(each.name, each.host, each.port) for each in sent.listeners] == [
+        ("CONTROLLER", "127.0.0.1", 9104)
+    ]
 
 
 @pytest.mark.parametrize(
@@ -175,8 +178,8 @@ async def test_voter_addition_sends_the_registered_listener_and_the_observers_di
         (AddVoter(7), "not an observer"),
         (AddVoter(1, listeners=(("CONTROLLER", Address("b1", 9093)),)), "not registered as a controller"),
         (AddVoter(104, OLD_DISK), f"not {OLD_DISK}"),
-        (AddVoter(104, listeners=(("OTHER", Address("c104", 9093)),)), "--listener CONTROLLER://"),
-        (AddVoter(104, listeners=(("CONTROLLER", Address("c102", 9093)),)), "address of voter 102"),
+        (AddVoter(104, listeners=(("OTHER", Address("127.0.0.1", 9104)),)), "--listener CONTROLLER://"),
+        (AddVoter(104, listeners=(("CONTROLLER", Address("127.0.0.1", 9102)),)), "address of voter 102"),
         (RemoveVoter(104), "not a voter"),
         (RemoveVoter(103, OLD_DISK), f"not {OLD_DISK}"),
     ],
@@ -195,7 +198,7 @@ async def test_adding_an_existing_voter_reports_nothing_to_do(executor: ChangeEx
 
 @pytest.mark.parametrize("change", [AddVoter(104), RemoveVoter(103)])
 async def test_voter_change_is_refused_on_a_static_quorum(
-    cluster: InMemoryQuorum, executor: ChangeExecutor, change: Change
+    cluster: SimulatedCluster, executor: ChangeExecutor, change: Change
 ) -> None:
     cluster.is_static = True
 
@@ -213,16 +216,16 @@ def test_voter_listener_without_a_name_host_or_port_is_rejected(text: str) -> No
     ("auto_join", "silent_ms", "rejoins"), [("true", 0, True), ("true", DOWN_MS, False), ("false", 0, False)]
 )
 async def test_voter_removal_plan_warns_that_a_running_controller_will_rejoin_if_auto_join_is_on(
-    cluster: InMemoryQuorum, executor: ChangeExecutor, auto_join: str, silent_ms: int, *, rejoins: bool
+    cluster: SimulatedCluster, executor: ChangeExecutor, auto_join: str, silent_ms: int, *, rejoins: bool
 ) -> None:
-    cluster.auto_join = auto_join
+    cluster.properties["controller.quorum.auto.join.enable"] = auto_join
     cluster.silent_ms = {103: silent_ms}
 
     assert ("will rejoin" in " ".join((await executor.plan(RemoveVoter(103))).warnings)) is rejoins
 
 
 async def test_removing_a_healthy_voter_is_refused_while_another_voter_has_a_replaced_disk(
-    cluster: InMemoryQuorum, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     cluster.silent_ms = {103: DOWN_MS}
     cluster.other_disks = {103: 0}
@@ -232,12 +235,12 @@ async def test_removing_a_healthy_voter_is_refused_while_another_voter_has_a_rep
 
 
 async def test_voter_removal_error_says_the_quorum_may_have_no_leader_if_describe_quorum_times_out(
-    cluster: InMemoryQuorum, executor: ChangeExecutor
+    cluster: SimulatedCluster, executor: ChangeExecutor
 ) -> None:
     def hang(_: object) -> dict[str, object]:
         raise NoResponseError("no response within 10 s")
 
-    cluster.admin.link.responses[ApiKey.DESCRIBE_QUORUM] = hang
+    cluster.intercept(ApiKey.DESCRIBE_QUORUM, hang)
 
     with pytest.raises(NoResponseError, match=r"103 was not removed: .*may have no leader"):
         await executor.plan(RemoveVoter(103))
@@ -246,14 +249,14 @@ async def test_voter_removal_error_says_the_quorum_may_have_no_leader_if_describ
 def test_voter_that_has_just_died_does_not_count_as_live(cluster, executor, monkeypatch) -> None:
     async def plan_removal() -> list[GuardName]:
         clock = asyncio.get_running_loop().time
-        describe = cluster._describe_quorum
+        describe = cluster.serve
         died_at = clock() - 0.1
 
         def describe_after_death(request):
             cluster.silent_ms[102] = int(1000 * (clock() - died_at))
             return describe(request)
 
-        cluster.admin.link.set_handler(ApiKey.DESCRIBE_QUORUM, describe_after_death)
+        cluster.intercept(ApiKey.DESCRIBE_QUORUM, describe_after_death)
         return [refusal.guard for refusal in (await executor.plan(RemoveVoter(103))).refusals]
 
     assert run_virtual(plan_removal(), monkeypatch) == [GuardName.QUORUM]

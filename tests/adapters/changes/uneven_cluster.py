@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Any
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
@@ -17,35 +16,34 @@ from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZ
 from tests.tui import builders
 
 
-@dataclass
 class UnevenCluster(ReassigningCluster):
     """Brokers 1 to 3 each hold four replicas of `SIZE` bytes, which fill half of their disks."""
 
-    capacity: int = 8 * SIZE
-
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        self.state_directory = default_state_directory()
+    def __init__(self) -> None:
+        super().__init__(default_state_directory())
+        self.disk_bytes = 8 * SIZE
         for name in ("orders", "payments"):
             self.put(name, ((1, 2), (2, 3), (3, 1)))
 
     def snapshot(self) -> ClusterSnapshot:
         """Return the current metadata."""
         return builders.kraft(
-            (builders.topic(name, topic.partitions) for name, topic in self.topics.items()),
+            (builders.topic(name, self.describe(name).partitions) for name in self.topics),
             cluster_id=self.cluster_id,
-            brokers=tuple(builders.broker(id_, rack=None) for id_ in self.brokers),
+            brokers=tuple(builders.broker(id_, rack=None) for id_ in sorted(self.brokers)),
         )
 
     def executor(self, target: ConnectionConfig | None = None, *, poll_s: float = 0.001) -> ChangeExecutor:
         """Return an executor that keeps its files in the test's state directory."""
         patience = WaitPolicy(5.0, poll_s)
-        return ChangeExecutor(self, target or ConnectionConfig(), patience=patience, snapshot=self.snapshot)
+        return ChangeExecutor(
+            self.admin, target or ConnectionConfig(), patience=patience, snapshot=self.snapshot
+        )
 
     def replica_counts(self) -> list[int]:
         """Return the number of replicas on each broker."""
-        held = [id_ for topic in self.topics.values() for row in topic.partitions for id_ in row.replicas]
-        return [held.count(id_) for id_ in self.brokers]
+        held = [id_ for row in self.partitions() for id_ in row.replicas]
+        return [held.count(id_) for id_ in sorted(self.brokers)]
 
     def stall(self) -> None:
         """Make every move that starts from now on last until `unstall`."""

@@ -26,9 +26,8 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, ProduceResult
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 from tests.adapters.records.writing.singly import put
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual
 
 T = TypeVar("T")
@@ -39,12 +38,13 @@ class Cluster:
 
     def __init__(self, patch: pytest.MonkeyPatch) -> None:
         self.patch = patch
-        self.admin = FakeAdmin()
-        self.logs = InMemoryDeadLetters(self.admin)
-        self.admin.put("t", ((1,), (2,)))
+        self.kafka = SimulatedCluster()
+        self.kafka.put("t", ((1,), (2,)))
 
     def writer(self, **options: Any) -> BufferedWriter:
-        return BufferedWriter(Producer(self.admin.client, timeout_s=1), self.admin.topics["t"], **options)
+        return BufferedWriter(
+            Producer(self.kafka.admin.client, timeout_s=1), self.kafka.describe("t"), **options
+        )
 
     def run(self, work: Awaitable[T]) -> T:
         return run_virtual(work, self.patch)
@@ -63,20 +63,20 @@ class Cluster:
 
     def respond(self, change: Callable[[int, Mapping[str, Any]], Mapping[str, Any]]) -> None:
         """Pass each Produce response, with its number from 1, through `change` after the batch is stored."""
-        own = self.admin.link.responses[ApiKey.PRODUCE]
-        self.admin.link.set_handler(ApiKey.PRODUCE, lambda request: change(len(self.batches), own(request)))
+        own = self.kafka.serve
+        self.kafka.intercept(ApiKey.PRODUCE, lambda request: change(len(self.batches), own(request)))
 
     def deny_producer_id(self) -> None:
-        self.logs.errors[ApiKey.INIT_PRODUCER_ID] = (ErrorCode.CLUSTER_AUTHORIZATION_FAILED, None)
+        self.kafka.reject(ApiKey.INIT_PRODUCER_ID, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
 
     @property
     def batches(self) -> list[bytes]:
-        requests = (request for api, request in self.admin.link.sent if api is ApiKey.PRODUCE)
+        requests = (request for api, request in self.kafka.requests if api is ApiKey.PRODUCE)
         return [bytes(part.records) for each in requests for part in each.topic_data[0].partition_data]
 
     @property
     def values(self) -> list[bytes]:
-        return [record.value for record in self.logs.read("t")]
+        return [record.value for record in self.kafka.read("t")]
 
 
 @pytest.fixture
@@ -137,7 +137,7 @@ def test_producer_treats_a_duplicate_sequence_number_as_an_acknowledgement(clust
 
 
 def test_producer_reports_an_unknown_outcome_after_lost_responses(cluster: Cluster) -> None:
-    cluster.admin.link.breaks.add(ApiKey.PRODUCE)
+    cluster.kafka.disconnects_after.add(ApiKey.PRODUCE)
     with pytest.raises(UnknownOutcomeError, match=r"closed the connection.*may or may not have been stored"):
         cluster.write(writer := cluster.writer(), record(1))
     assert (cluster.values, writer.landed, writer.line_report) == ([b"1"], {}, LineReport(2, unknown=(1,)))
@@ -154,7 +154,7 @@ def test_producer_reports_an_unknown_outcome_if_the_retry_after_a_timeout_is_rej
 
 
 def test_producer_error_names_min_insync_replicas_if_too_few_replicas_stay_in_sync(cluster: Cluster) -> None:
-    cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
+    cluster.kafka.reject(ApiKey.PRODUCE, ErrorCode.NOT_ENOUGH_REPLICAS)
     with pytest.raises(RequestError, match=r"^t: .* min\.insync\.replicas requires \(retried for 3s\)$"):
         cluster.write(cluster.writer(), record(1))
 
@@ -163,8 +163,8 @@ def test_producer_error_names_min_insync_replicas_if_too_few_replicas_stay_in_sy
 def test_producer_writes_to_healthy_partitions_before_failing_on_an_unavailable_leader(
     cluster: Cluster, error: type[AdapterError]
 ) -> None:
-    cluster.admin.dead.add(2)
-    cluster.admin.put("t", ((1,), (2,)), leaderless=(1,) if error is NoResponseError else ())
+    cluster.kafka.dead.add(2)
+    cluster.kafka.put("t", ((1,), (2,)), leaderless=(1,) if error is NoResponseError else ())
     with pytest.raises(error):
         cluster.write(writer := cluster.writer(), record(1), record(2, 1), record(3))
     assert (writer.landed, writer.line_report) == ({0: ProduceResult(2, 0, 1)}, LineReport(4, unwritten=(2,)))
@@ -172,23 +172,23 @@ def test_producer_writes_to_healthy_partitions_before_failing_on_an_unavailable_
 
 def test_producer_follows_a_moved_leader(cluster: Cluster) -> None:
     writer = cluster.writer()
-    cluster.admin.dead.add(2)
-    cluster.admin.put("t", ((1,), (3,)))
+    cluster.kafka.dead.add(2)
+    cluster.kafka.put("t", ((1,), (3,)))
     cluster.write(writer, record(1, 1))
     assert cluster.values == [b"1"]
 
 
 def test_producer_retry_does_not_write_to_a_recreated_topic(cluster: Cluster) -> None:
     writer = cluster.writer()
-    cluster.admin.dead.add(2)
-    cluster.admin.put("t", ((1,), (3,)), topic_id=b"x" * 16)
+    cluster.kafka.dead.add(2)
+    cluster.kafka.put("t", ((1,), (3,)), topic_id=b"x" * 16)
     with pytest.raises(RequestError, match="deleted and created again"):
         cluster.write(writer, record(1, 1))
     assert cluster.values == []
 
 
 def test_producer_stops_after_a_rejection_and_counts_buffered_records_as_unwritten(cluster: Cluster) -> None:
-    cluster.logs.rejects = lambda _: ErrorCode.INVALID_RECORD
+    cluster.kafka.rejects_record = lambda _: ErrorCode.INVALID_RECORD
     writer = cluster.writer(largest_batch=230)
     with pytest.raises(RequestError, match="a compacted topic requires a key"):
         cluster.write(writer, record(1), *(record(number, 1) for number in range(2, 50)))
@@ -198,7 +198,7 @@ def test_producer_stops_after_a_rejection_and_counts_buffered_records_as_unwritt
 def test_producer_counts_acknowledged_records_as_written_while_another_leader_is_down(
     cluster: Cluster,
 ) -> None:
-    cluster.admin.dead.add(2)
+    cluster.kafka.dead.add(2)
     writer = cluster.writer()
 
     async def interrupt() -> None:
@@ -213,7 +213,7 @@ def test_producer_counts_acknowledged_records_as_written_while_another_leader_is
 
 
 def test_producer_stops_accepting_records_while_a_leader_is_down(cluster: Cluster) -> None:
-    cluster.admin.dead.add(1)
+    cluster.kafka.dead.add(1)
     writer = cluster.writer(largest_batch=230)
     accepted = []
 
@@ -232,10 +232,10 @@ def test_non_idempotent_producer_resends_after_a_rejection_but_not_after_a_lost_
 ) -> None:
     cluster.deny_producer_id()
     codes = [ErrorCode.NOT_ENOUGH_REPLICAS]
-    cluster.logs.rejects = lambda _: codes.pop() if codes else 0
+    cluster.kafka.rejects_record = lambda _: codes.pop() if codes else 0
     cluster.write(cluster.writer(), record(1))
     assert [struct.unpack_from(">qhi", batch, 43) for batch in cluster.batches] == [(-1, -1, -1)] * 2
-    cluster.admin.link.breaks.add(ApiKey.PRODUCE)
+    cluster.kafka.disconnects_after.add(ApiKey.PRODUCE)
     with pytest.raises(UnknownOutcomeError):
         cluster.write(cluster.writer(), record(2))
     assert cluster.values == [b"1", b"2"]
@@ -254,13 +254,13 @@ def test_non_idempotent_producer_does_not_resend_a_batch_that_may_have_been_stor
 
 def test_producer_error_names_the_write_permission_if_the_topic_is_not_authorized(cluster: Cluster) -> None:
     cluster.deny_producer_id()
-    cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
+    cluster.kafka.reject(ApiKey.PRODUCE, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     with pytest.raises(AuthorizationError, match=r"Write on topic t\b"):
         cluster.write(cluster.writer(), record(1))
 
 
 def test_producer_error_names_message_format_version_if_the_topic_format_is_too_old(cluster: Cluster) -> None:
-    cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, None)
+    cluster.kafka.reject(ApiKey.PRODUCE, ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT)
     with pytest.raises(RequestError, match=r"message\.format\.version is older than 0\.11.* every consumer"):
         cluster.write(cluster.writer(), record(1))
 
@@ -281,16 +281,16 @@ def test_producer_waits_out_throttling_however_long_it_lasts(cluster: Cluster) -
 def test_producer_compresses_only_a_batch_that_exceeds_the_size_limit(
     cluster: Cluster, known_limit: int | None
 ) -> None:
-    cluster.logs.max_bytes = 1_000
+    cluster.kafka.max_batch_bytes = 1_000
     values = [b"a" * 900, b"b" * 70_000]
     cluster.write(cluster.writer(largest_batch=known_limit), *(record(1, value=value) for value in values))
     assert cluster.values == values
-    assert [stored.data[22] & 7 for stored in cluster.logs.logs["t", 0]] == [0, 1]
+    assert [stored.data[22] & 7 for stored in cluster.kafka.topics["t"][0].batches] == [0, 1]
     assert len(cluster.batches) == (2 if known_limit else 3)
 
 
 def test_a_batch_that_does_not_fit_even_compressed_is_rejected(cluster: Cluster) -> None:
-    cluster.logs.max_bytes = 1_000
+    cluster.kafka.max_batch_bytes = 1_000
     with pytest.raises(RequestError, match=r"exceeds the topic's max\.message\.bytes"):
         cluster.write(cluster.writer(), record(1, value=os.urandom(2_000).hex().encode()))
     assert len(cluster.batches) == 2
@@ -298,7 +298,7 @@ def test_a_batch_that_does_not_fit_even_compressed_is_rejected(cluster: Cluster)
 
 def test_producer_does_not_compress_a_large_batch_if_the_size_limit_is_unknown(cluster: Cluster) -> None:
     cluster.write(cluster.writer(), record(1, value=b"a" * (2 << 20)))
-    assert [stored.data[22] & 7 for stored in cluster.logs.logs["t", 0]] == [0]
+    assert [stored.data[22] & 7 for stored in cluster.kafka.topics["t"][0].batches] == [0]
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import AuthorizationError, ConfigError
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.dlq.journal import (
     BatchOutcome,
     Journal,
@@ -15,9 +15,9 @@ from ktui.adapters.dlq.journal import (
     check_batch_outcome,
     read_journal,
 )
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import NOW_MS
 from tests.adapters.dlq.old_journals import FORMAT_1
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import NOW_MS
 
 IDS = [(0, offset, NOW_MS + offset) for offset in range(6)]
 
@@ -60,8 +60,11 @@ def test_redrive_journal_is_rejected_if_its_list_of_target_topics_is_invalid(
 
 
 async def test_outcome_of_a_redrive_batch_is_unknown_if_describing_the_target_topic_is_denied() -> None:
-    admin = FakeAdmin(describe_error=AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"))
+    cluster = SimulatedCluster()
+    cluster.hidden.add("orders")
     assert (
-        await check_batch_outcome(admin, JournalBatch((IDS[0],), ProducedRecordLocation("orders", 0, 0, 7)))
+        await check_batch_outcome(
+            cluster.admin, JournalBatch((IDS[0],), ProducedRecordLocation("orders", 0, 0, 7))
+        )
         is BatchOutcome.UNKNOWN
     )

@@ -18,11 +18,11 @@ from ktui.adapters.live import state_publisher
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.oneshot import open_cluster
 from tests.adapters.changes.examples import EXAMPLES
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.cluster.clusters import broker, stamp
 from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
 from tests.support.clusters.foreign import TOPIC, Foreign
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.live import Live, target
 from tests.support.network.non_kafka_servers import closed_port
 
@@ -99,10 +99,10 @@ async def test_a_broker_unregistered_by_ktui_is_not_shown_as_missing(tmp_path: P
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(9)])])
     assert [each.id for each in reducer.apply([BrokersChanged(stamp(), [broker(1)])]).brokers] == [1, 9]
     operator = cluster.operator
-    admin = FakeAdmin()
+    kafka = SimulatedCluster()
     operator._audit = AuditLog(tmp_path / "audit")
-    operator.admin = admin
-    EXAMPLES["unregister-broker"].prepare(admin)
+    operator.admin = kafka.admin
+    EXAMPLES["unregister-broker"].prepare(kafka)
     plan = await operator.plan(UnregisterBroker(9))
     await operator.apply(plan, typed="9")
     assert [each.id for each in reducer.apply([BrokersChanged(stamp(), [broker(1)])]).brokers] == [1]

@@ -15,6 +15,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.coordinator_partition import coordinator_partition
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, GroupType
 from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.snapshot import GroupsSnapshot
@@ -26,28 +27,32 @@ from ktui.adapters.transactions import poller
 from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
 from ktui.adapters.transactions.problems import LATE_AFTER_S, MAX_LISTED_PARTITIONS
-from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
-from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
+from tests.adapters.changes.scenarios import END, with_transactions
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import broker, kraft, topic
 
 OFFSETS = "__consumer_offsets"
 
 
-def cluster(partitions: int = 2) -> ClusterSnapshot:
+def snapshot_of(count: int = 2) -> ClusterSnapshot:
     return kraft(
-        [topic("orders", partitions, brokers=(1,)), topic(OFFSETS, 2, brokers=(1,))], brokers=(broker(1),)
+        [topic("orders", count, brokers=(1,)), topic(OFFSETS, 2, brokers=(1,))], brokers=(broker(1),)
     )
 
 
 @dataclass
 class Scanner:
-    snapshot: ClusterSnapshot = field(default_factory=cluster)
-    fake: InMemoryTransactions = field(default_factory=lambda: InMemoryTransactions(FakeAdmin()))
+    snapshot: ClusterSnapshot = field(default_factory=snapshot_of)
+    cluster: SimulatedCluster = field(default_factory=lambda: with_transactions(SimulatedCluster()))
     latest: TransactionsSnapshot = NOT_SCANNED
 
     def __post_init__(self) -> None:
-        pool = _FakePool(self.fake.admin)
+        self.cluster.brokers = {each.id for each in self.snapshot.brokers}
+        for each in self.snapshot.topics:
+            self.cluster.put(each.name, [(row.leader,) for row in partitions(each.table)])
+        self.cluster.fill(end=END)
+        pool = self.cluster.pool
         self.poller = TransactionPoller(pool, lambda: self.snapshot, self._take, timeout_s=1)
 
     def _take(self, scan: TransactionsSnapshot) -> None:
@@ -55,7 +60,7 @@ class Scanner:
 
     @property
     def requests(self) -> Counter[ApiKey]:
-        return Counter(api for api, _ in self.fake.admin.link.sent)
+        return Counter(api for api, _ in self.cluster.requests)
 
     async def background(self) -> list[tuple[str, str]]:
         scan = await self.poller.scan(only_suspects=True)
@@ -80,14 +85,14 @@ def test_transaction_poller_sends_each_broker_two_requests_per_minute_when_nothi
 ) -> None:
     """A busy producer always has a transaction open, but never the same one twice."""
     scanner = Scanner(kraft([topic("orders", 6), topic("others", 3)]))
-    scanner.fake.open.clear()
+    scanner.cluster.set_open_transactions({})
     scanner.poller.pace = pace
 
     async def run_ten_minutes() -> None:
         running = asyncio.create_task(scanner.poller.run())
         for minute in range(10):
             await asyncio.sleep(59)
-            scanner.fake.open["orders", 1, 8] = minute
+            scanner.cluster.topics["orders"][1].open[8] = minute
             scanner.poller.refresh()
             await asyncio.sleep(1)
         running.cancel()
@@ -101,29 +106,29 @@ async def test_transaction_scan_sends_only_list_offsets_while_last_stable_offset
     monkeypatch: pytest.MonkeyPatch, denied: ApiKey | None
 ) -> None:
     monkeypatch.setattr(poller, "MAX_SUSPECTS", 2)
-    scanner = Scanner(cluster(6))
+    scanner = Scanner(snapshot_of(6))
     if denied is not None:
-        scanner.fake.errors[denied] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
-    scanner.fake.states["payer"].partitions = tuple(("orders", index) for index in range(6))
+        scanner.cluster.reject(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    scanner.cluster.transactions["payer"].partitions = tuple(("orders", index) for index in range(6))
     for start in (1, 2):
-        scanner.fake.open = {("orders", index, 8): start for index in range(6)}
-        scanner.fake.admin.link.sent.clear()
+        scanner.cluster.set_open_transactions({("orders", index, 8): start for index in range(6)})
+        scanner.cluster.log.clear()
         await scanner.background()
     assert (scanner.requests, scanner.latest.transactions) == ({ApiKey.LIST_OFFSETS: 2}, ())
 
 
 async def test_second_hanging_transaction_on_a_partition_is_found_as_soon_as_the_first_ends() -> None:
     scanner = Scanner()
-    scanner.fake.open = {("orders", 0, 7): 12, ("orders", 0, 9): 25}
+    scanner.cluster.set_open_transactions({("orders", 0, 7): 12, ("orders", 0, 9): 25})
     await scanner.background()
-    del scanner.fake.open["orders", 0, 7]
+    del scanner.cluster.topics["orders"][0].open[7]
     assert await scanner.background() == [("orders-0", "hanging")]
 
 
 async def test_transaction_scan_raises_no_alert_if_describe_is_denied_on_a_topic() -> None:
     """ZooKeeper and the metadata log list topics whatever the ACLs allow."""
     scanner = Scanner()
-    scanner.fake.errors[ApiKey.LIST_OFFSETS] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
+    scanner.cluster.reject(ApiKey.LIST_OFFSETS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     await scanner.background()
     await scanner.background()
     assert list(causes.partly_blind_observations(scanner.state)) == []
@@ -132,8 +137,8 @@ async def test_transaction_scan_raises_no_alert_if_describe_is_denied_on_a_topic
 
 
 async def test_transaction_scan_of_5000_partitions_on_one_leader_needs_only_two_requests() -> None:
-    scanner = Scanner(cluster(5_001))
-    scanner.fake.open.clear()
+    scanner = Scanner(snapshot_of(5_001))
+    scanner.cluster.set_open_transactions({})
     assert await scanner.background() == []
     assert scanner.requests == {ApiKey.LIST_OFFSETS: 2}
 
@@ -143,14 +148,20 @@ async def test_open_transaction_is_reported_as_hanging_only_after_two_scans_find
     reorders: bool,
 ) -> None:
     scanner = Scanner()
-    scanner.fake.reorders = reorders
+
+    def reorder(request: Any) -> Any:
+        """List the topics in another order for the second isolation level."""
+        return {"topics": scanner.cluster.serve(request)["topics"][::-1]} if request.isolation_level else None
+
+    if reorders:
+        scanner.cluster.intercept(ApiKey.LIST_OFFSETS, reorder)
     assert await scanner.background() == [
         (f"{OFFSETS}-0", "hanging"),
         ("orders-0", "hanging"),
         ("orders-1", "live"),
     ]
     assert scanner.problems == [f"hanging-transaction:{OFFSETS}:0", "hanging-transaction:orders:0"]
-    scanner.fake.open = {("orders", 1, 9): 35}
+    scanner.cluster.set_open_transactions({("orders", 1, 9): 35})
     assert await scanner.background() == []
     assert await scanner.background() == [("orders-1", "hanging")]
     (problem,) = scanner.state.problems.of(*TRANSACTION_KINDS)
@@ -164,11 +175,11 @@ async def test_hanging_transaction_alert_resolves_only_after_a_scan_confirms_the
     observations = causes.problem_observations(scanner.state, lambda _: {})
     assert [s.subject for s in observations if s.kind == "hanging-transaction"] == [OFFSETS, "orders"]
 
-    scanner.fake.errors[ApiKey.LIST_TRANSACTIONS] = (ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, None)
+    scanner.cluster.reject(ApiKey.LIST_TRANSACTIONS, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
     await scanner.background()
     assert (scanner.problems, scanner.has_recovered("orders")) == ([], False)
 
-    scanner.fake.errors = {ApiKey.LIST_OFFSETS: (ErrorCode.KAFKA_STORAGE_ERROR, None)}
+    scanner.cluster.reject(ApiKey.LIST_OFFSETS, ErrorCode.KAFKA_STORAGE_ERROR)
     assert ("orders-0", "unknown") in await scanner.background()
     assert ("transactions" in scanner.state.problems.not_known, scanner.has_recovered("orders")) == (
         False,
@@ -179,8 +190,8 @@ async def test_hanging_transaction_alert_resolves_only_after_a_scan_confirms_the
         "watcher-blind:transactions"
     ]
 
-    scanner.fake.errors = {}
-    del scanner.fake.open["orders", 0, 7]
+    scanner.cluster.restore()
+    del scanner.cluster.topics["orders"][0].open[7]
     await scanner.background()
     assert (scanner.has_recovered("orders"), scanner.has_recovered(OFFSETS)) == (True, False)
 
@@ -190,8 +201,8 @@ async def test_open_transaction_is_a_problem_after_twenty_minutes_if_describe_pr
 ) -> None:
     scanner = Scanner()
     began = time.time()
-    scanner.fake.open = {("orders", 0, 7): 12}
-    scanner.fake.errors[ApiKey.DESCRIBE_PRODUCERS] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
+    scanner.cluster.set_open_transactions({("orders", 0, 7): 12})
+    scanner.cluster.reject(ApiKey.DESCRIBE_PRODUCERS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     for elapsed_s, expected in (
         (0, []),
         (LATE_AFTER_S - 1, []),
@@ -204,8 +215,8 @@ async def test_open_transaction_is_a_problem_after_twenty_minutes_if_describe_pr
 
 
 async def test_hanging_transactions_beyond_the_partition_limit_are_summarized_in_one_problem() -> None:
-    scanner = Scanner(cluster(150))
-    scanner.fake.open = {("orders", index, 7): 12 for index in range(150)}
+    scanner = Scanner(snapshot_of(150))
+    scanner.cluster.set_open_transactions({("orders", index, 7): 12 for index in range(150)})
     await scanner.background()
     assert len(scanner.problems) == MAX_LISTED_PARTITIONS + 1
     assert scanner.state.problems.by_key["hanging-transaction:*"].impact.count == 150 - MAX_LISTED_PARTITIONS

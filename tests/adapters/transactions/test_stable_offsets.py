@@ -3,9 +3,10 @@
 import asyncio
 import tracemalloc
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.transactions.stable_offsets import HeldRange, scan_offsets
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_transactions import END, InMemoryTransactions
+from tests.adapters.changes.scenarios import END
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.stubs import StubLink, StubPool
 from tests.tui.builders import topic
 
@@ -32,9 +33,10 @@ class CachingBrokers(StubPool, StubLink):
 
 
 async def test_scan_of_last_stable_offsets_uses_under_150_bytes_per_partition():
-    fake = InMemoryTransactions(FakeAdmin())
-    fake.open = {("topic-0000", 0, 7): 3, ("topic-0199", 29, 8): 5}
-    brokers = CachingBrokers(fake.admin.link)
+    cluster = SimulatedCluster(1, topics={each.name: 30 for each in TOPICS})
+    cluster.fill(end=END)
+    cluster.set_open_transactions({("topic-0000", 0, 7): 3, ("topic-0199", 29, 8): 5})
+    brokers = CachingBrokers(cluster.client.link(ApiKey.LIST_OFFSETS, 1))
     await scan_offsets(brokers, TOPICS, timeout_s=1)
     tracemalloc.start()
     try:

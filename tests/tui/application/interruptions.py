@@ -28,7 +28,7 @@ from ktui.tui.exports import table_file
 from ktui.tui.tty import terminal
 from ktui.tui.views.tail import export, export_matches
 from tests.adapters.changes.examples import EXAMPLES
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.programs.terminal import Terminal
 from tests.support.records import record
 from tests.tui.scripted_feed import ScriptedFeed
@@ -58,13 +58,13 @@ def report_contains(text: str) -> Callable[[list[str]], bool]:
 
 async def plan_example(name: str, root: Path) -> tuple[ChangeExecutor, ChangePlan]:
     """Plan an operation's example, with a state directory of its own."""
-    admin = FakeAdmin()
+    kafka = SimulatedCluster()
     example = EXAMPLES[name]
-    cluster_id = admin.cluster_id
-    example.prepare(admin)
-    admin.cluster_id = cluster_id  # Some examples pick a random ID, but the next attempt needs the same one.
+    cluster_id = kafka.cluster_id
+    example.prepare(kafka)
+    kafka.cluster_id = cluster_id  # Some examples pick a random ID, but the next attempt needs the same one.
     paths = ChangePaths(root / name / "audit.jsonl", root / name / "deleted")
-    executor = ChangeExecutor(admin, ConnectionConfig(), paths=paths)
+    executor = ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths)
     return executor, await executor.plan(example.change)
 
 

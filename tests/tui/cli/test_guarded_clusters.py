@@ -38,8 +38,8 @@ from ktui.tui.cli.schemas.commands import schema
 from ktui.tui.profiles.config import config_path
 from ktui.tui.tty.charset import Charset
 from tests.adapters.changes.examples import EXAMPLES
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.programs.commands import run_command
 from tests.support.programs.emulator import Emulator
 from tests.support.programs.terminal import ktui
@@ -107,20 +107,20 @@ def test_cluster_is_recognized_by_its_id_or_else_its_address(profile, options, c
     ],
 )
 async def test_only_enforced_safeguards_refuse_a_change(profiles, options, guards, tmp_path):
-    EXAMPLES["delete-topic"].prepare(admin := FakeAdmin())
-    executor = executor_for(admin, target_with(*profiles, **options), tmp_path)
+    EXAMPLES["delete-topic"].prepare(kafka := SimulatedCluster())
+    executor = executor_for(kafka, target_with(*profiles, **options), tmp_path)
     plan = await executor.plan(DeleteTopic("orders"))
     assert all(re.search(r"[Pp]rofile p\d.*connect with a profile", one.message) for one in plan.refusals)
     assert [refusal.guard for refusal in plan.refusals] == guards
     with pytest.raises(GuardError) if guards else nullcontext():
         await executor.apply(replace(plan, refusals=()), typed="orders")
-    assert ("orders" in admin.topics) is bool(guards)
+    assert ("orders" in kafka.topics) is bool(guards)
 
 
 @pytest.mark.parametrize(("cluster", "expected"), [(ID, "p0"), (ID.replace("-a", "-b"), None)])
 async def test_audit_log_names_the_recognized_profile(cluster, expected, tmp_path):
-    EXAMPLES["delete-topic"].prepare(admin := FakeAdmin())
-    executor = executor_for(admin, target_with(cluster + PRODUCTION, allows_writes=True), tmp_path)
+    EXAMPLES["delete-topic"].prepare(kafka := SimulatedCluster())
+    executor = executor_for(kafka, target_with(cluster + PRODUCTION, allows_writes=True), tmp_path)
     await executor.apply(await executor.plan(DeleteTopic("orders")), typed="orders")
     lines = (tmp_path / "audit.jsonl").read_text().splitlines()
     assert [json.loads(line)["cluster"] for line in lines] == [expected] * 2

@@ -27,7 +27,7 @@ from ktui.tui.problems.document import problem_document
 from ktui.tui.text.console_commands import for_console
 from ktui.widgets.text.cells import line, plain
 from tests.adapters.changes.examples import EXAMPLES
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.cli.changes.change_runner import executor_for
 from tests.tui.cli.example_parser import parse
 
@@ -77,8 +77,8 @@ def test_commands_of_problems_name_their_cluster_beside_the_released_field(optio
 @pytest.mark.parametrize(("option", "value"), [*TARGETS][:2])
 @pytest.mark.parametrize("name", EXAMPLES)
 async def test_commands_of_plans_and_outcomes_name_their_cluster(name, option, value, tmp_path):
-    EXAMPLES[name].prepare(admin := FakeAdmin())
-    executor = executor_for(admin, TARGETS[option, value], tmp_path)
+    EXAMPLES[name].prepare(kafka := SimulatedCluster())
+    executor = executor_for(kafka, TARGETS[option, value], tmp_path)
     plan = await executor.plan(EXAMPLES[name].change)
     outcome = await executor.apply(plan, typed=plan.confirmation.expected)
     texts = (plan.command, plan.undo, *plan.facts, *plan.warnings, *outcome.notes, outcome.rollback_command)
@@ -90,9 +90,9 @@ async def test_commands_of_plans_and_outcomes_name_their_cluster(name, option, v
 @pytest.mark.parametrize("servers", [(ADDRESS,), ()], ids=["with-brokers", "alone"])
 @pytest.mark.parametrize("name", EXAMPLES)
 async def test_commands_of_plans_and_outcomes_keep_the_zookeeper_options(name, servers, tmp_path):
-    EXAMPLES[name].prepare(admin := FakeAdmin())
+    EXAMPLES[name].prepare(kafka := SimulatedCluster())
     target = ConnectionConfig(servers, zookeeper=f"{ADDRESS}/kafka", zk_config="zk.properties")
-    executor = executor_for(admin, target, tmp_path)
+    executor = executor_for(kafka, target, tmp_path)
     plan = await executor.plan(EXAMPLES[name].change)
     outcome = await executor.apply(plan, typed=plan.confirmation.expected)
     texts = (plan.command, plan.undo, *plan.facts, *plan.warnings, *outcome.notes, outcome.rollback_command)

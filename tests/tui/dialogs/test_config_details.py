@@ -67,7 +67,7 @@ def test_config_details_hide_the_synonym_values_of_a_sensitive_config() -> None:
 
 async def test_enter_opens_the_details_of_a_broker_config(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
-    stage.little.brokers["1"] = {"log.retention.ms": "7"}
+    stage.kafka.broker_configs["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")
         await ui.until(lambda: "this broker" in ui.text)

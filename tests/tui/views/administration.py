@@ -1,4 +1,4 @@
-"""An in-memory cluster for tests that change topics, partitions and brokers by keyboard."""
+"""A simulated cluster for tests that change topics, partitions and brokers by keyboard."""
 
 from __future__ import annotations
 
@@ -12,8 +12,7 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
@@ -22,20 +21,23 @@ SNAPSHOT = small()
 
 
 class Stage:
-    """The snapshot's topics, behind a fake admin client that serves the operations' requests."""
+    """The snapshot's topics, on a simulated cluster."""
 
     def __init__(self, tmp_path: Path) -> None:
-        self.admin = FakeAdmin()
+        self.kafka = SimulatedCluster()
         for one in SNAPSHOT.topics:
-            self.admin.put(one.name, ((1, 2, 3),) * one.partition_count, is_internal=one.is_internal)
-            self.admin.configs[one.name] = {}
-        self.little = InMemoryCluster(self.admin, topics={"payments": {"retention.ms": "1000"}})
+            self.kafka.put(one.name, ((1, 2, 3),) * one.partition_count, is_internal=one.is_internal)
+        self.kafka.fill()
+        self.kafka.fenced.add(9)
+        self.kafka.configs |= {"payments": {"retention.ms": "1000"}}
         paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-        operator = ChangeExecutor(self.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
+        operator = ChangeExecutor(
+            self.kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01)
+        )
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
     def sent(self, api: ApiKey) -> list[Any]:
-        return [read for which, read in self.admin.link.changes if which is api]
+        return [read for which, read in self.kafka.changes if which is api]
 
 
 @asynccontextmanager

@@ -43,12 +43,12 @@ from ktui.tui.views.safe_to_stop import poller
 from ktui.tui.views.topic.tabs import access
 from ktui.tui.views.upgrades import view as upgrade_view
 from ktui.tui.views.users import view as users_view
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
+from tests.adapters.changes.scenarios import DLQ, with_dead_letters
 from tests.adapters.groups.causes import fact_builders
 from tests.adapters.latency.measurements import STALLING, activity, diagnosed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.clients.dead_letters import spring_headers
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.naming import Naming, renamed, short
 from tests.support.queries import serve_records
 from tests.tui import group_builders as groups
@@ -185,20 +185,18 @@ def _stub_checks(monkeypatch: pytest.MonkeyPatch, naming: Naming) -> None:
 
 def _cluster(directory: Path, naming: Naming) -> SimpleNamespace:
     """Return a cluster with two causes of dead letters, one of which has two records."""
-    dead_letters = with_dead_letters(FakeAdmin(), 0)
+    kafka = with_dead_letters(SimulatedCluster(), 0)
     orders, dlq = named(("orders", DLQ), naming)
     if naming is not short:
-        dead_letters.make(orders, 2)
-        dead_letters.make(dlq)
+        kafka.put(orders, ((1,),) * 2)
+        kafka.put(dlq, ((1,),))
     for offset, error in enumerate(("a.Unknown", "a.Unknown", "b.Timeout")):
-        dead_letters.put((orders, 1), b"c%d" % offset, b"{}")
-        dead_letters.put((dlq, 0), b"c%d" % offset, b"{}", spring_headers(orders, 1, offset, error, "failed"))
+        kafka.append((orders, 1), b"c%d" % offset, b"{}")
+        kafka.append((dlq, 0), b"c%d" % offset, b"{}", spring_headers(orders, 1, offset, error, "failed"))
     target = ConnectionConfig()
     return SimpleNamespace(
         target=target,
-        operator=ChangeExecutor(
-            dead_letters.admin, target, paths=ChangePaths(directory / "audit", directory)
-        ),
+        operator=ChangeExecutor(kafka.admin, target, paths=ChangePaths(directory / "audit", directory)),
         pool=SilentPool(),
         poll=SimpleNamespace(rates=SimpleNamespace(borrowed_bytes=0.0)),
         log_level_timers=None,

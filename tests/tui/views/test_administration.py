@@ -1,4 +1,4 @@
-"""Changing topics and partitions from the console, on an in-memory cluster."""
+"""Changing topics and partitions from the console, on a simulated cluster."""
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ from ktui.tui.dialogs.host import show_change
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tabs import current_tab
 from ktui.widgets.tables.big_table import BigTable
-from tests.adapters.changes.in_memory_cluster import SlowCluster
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, on_topics, opened
@@ -103,7 +102,7 @@ async def test_config_edit_shows_the_documentation_and_the_old_and_new_values(st
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Changed payments: retention.ms=5s." in ui.text)
-        assert stage.little.topics["payments"]["retention.ms"] == "5000"
+        assert stage.kafka.configs["payments"]["retention.ms"] == "5000"
 
 
 async def test_console_responds_to_keystrokes_while_a_config_change_is_being_applied(
@@ -129,13 +128,13 @@ async def test_console_responds_to_keystrokes_while_a_config_change_is_being_app
         await ui.until(lambda: "records will be lost" in ui.text)
         assert "Delete orders" in ui.text or "orders   in  local" in ui.text
         may_apply.set()
-        await ui.until(lambda: stage.little.topics["payments"]["retention.ms"] == "5000")
+        await ui.until(lambda: stage.kafka.configs["payments"]["retention.ms"] == "5000")
 
 
 async def test_policy_violation_from_the_dry_run_is_shown_before_a_config_change_is_confirmed(
     stage: Stage,
 ) -> None:
-    stage.little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (44, "Not on a Friday.")
+    stage.kafka.reject(ApiKey.INCREMENTAL_ALTER_CONFIGS, 44, "Not on a Friday.")
     async with on_topics(stage) as ui:
         await opened(ui, "G", "e")
         await ui.type("retention.ms")
@@ -164,12 +163,12 @@ async def test_marked_topics_are_deleted_only_after_the_exact_confirmation_phras
         await ui.type("delete 3 topics")
         await ui.press("enter")
         assert "Nothing was changed" in ui.text
-        assert stage.admin.sent == []
+        assert stage.kafka.changes == []
         await ui.press(*["backspace"] * 8)
         await ui.type("2 topics")
         await ui.press("enter")
         await ui.until(lambda: "Deleted 2 topics." in ui.text)
-        assert len(stage.admin.sent) == 2
+        assert len(stage.kafka.changes) == 2
 
 
 async def test_delete_dialog_names_the_marked_topics_while_the_plan_is_still_loading(
@@ -243,7 +242,7 @@ async def test_delete_records_form_resolves_a_relative_time_when_the_form_is_sub
 
 
 async def test_preferred_leaders_are_elected_for_marked_partitions(stage: Stage) -> None:
-    stage.admin.put("payments", ((1, 2, 3),) * 12, leaders=(2,) * 12)
+    stage.kafka.put("payments", ((1, 2, 3),) * 12, leaders=(2,) * 12)
     async with on_topics(stage) as ui:
         await ui.press("G", "enter")
         await ui.until(lambda: "[partitions]" in ui.text)
@@ -261,7 +260,7 @@ async def test_preferred_leaders_are_elected_for_marked_partitions(stage: Stage)
 async def test_leader_election_covers_all_topics_when_none_is_selected(stage: Stage, screen: str) -> None:
     rows = [partition(0, (1, 2), leader=2), partition(1, (2, 1)), partition(2, (1, 3), leader=3)]
     for name in ("orders", "payments"):
-        stage.admin.put(name, ((1, 2), (2, 1), (1, 3)), leaders=(2, 2, 3))
+        stage.kafka.put(name, ((1, 2), (2, 1), (1, 3)), leaders=(2, 2, 3))
     snapshot = kraft([topic("orders", rows), topic("payments", rows)])
     async with console(snapshot, cluster=stage.cluster) as ui:
         await ui.press(screen)
@@ -277,7 +276,7 @@ async def test_leader_election_is_limited_to_partitions_that_prefer_the_selected
     stage: Stage,
 ) -> None:
     rows = [partition(0, (1, 2), leader=2), partition(1, (2, 1), leader=1)]
-    stage.admin.put("orders", ((1, 2), (2, 1)), leaders=(2, 1))
+    stage.kafka.put("orders", ((1, 2), (2, 1)), leaders=(2, 1))
     async with console(kraft([topic("orders", rows)]), cluster=stage.cluster) as ui:
         await ui.press("2", "j")
         await opened(ui, "E")
@@ -304,7 +303,9 @@ async def test_reassignment_shows_its_plan_before_it_is_applied(stage: Stage) ->
 async def test_starting_a_reassignment_opens_the_reassignments_screen_and_reports_completion(
     stage: Stage,
 ) -> None:
-    slow = SlowCluster(stage.admin)
+    stage.kafka.fill()
+    stage.kafka.copies_slowly = True
+    kafka = stage.kafka
     async with on_topics(stage) as ui:
         await ui.press("G", "enter", "space")
         await opened(ui, "M")
@@ -318,7 +319,7 @@ async def test_starting_a_reassignment_opens_the_reassignments_screen_and_report
         await ui.press("enter")
         await ui.until(lambda: "REMOVING" in ui.text)
         assert current_tab(ui.app.page_stack.places) == "topics"
-        slow.arrive("payments", 0)
+        kafka.finish_reassignment("payments", 0)
         await ui.until(lambda: "Reassigned 1 partition." in ui.text)
 
 
@@ -367,7 +368,7 @@ async def test_configs_of_several_marked_topics_are_changed_in_a_single_request(
         await ui.press("enter")
         await ui.until(lambda: "Changed 2 topics: retention.ms=5s." in ui.text)
         assert len(stage.sent(ApiKey.INCREMENTAL_ALTER_CONFIGS)) == 1
-        assert {name: values["retention.ms"] for name, values in stage.little.topics.items()} == {
+        assert {name: values["retention.ms"] for name, values in stage.kafka.configs.items() if values} == {
             "payments": "5000",
             "orders": "5000",
         }
@@ -381,7 +382,7 @@ async def test_add_partitions_is_refused_if_several_topics_are_marked(stage: Sta
 
 
 async def test_reassignments_are_listed_and_can_be_cancelled(stage: Stage) -> None:
-    stage.little.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
+    stage.kafka.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")
         await ui.type("reassignments")
@@ -392,11 +393,11 @@ async def test_reassignments_are_listed_and_can_be_cancelled(stage: Stage) -> No
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Cancelled the reassignment of 1 partition." in ui.text)
-        assert list(stage.little.moving) == [("payments", 1)]
+        assert list(stage.kafka.moving) == [("payments", 1)]
 
 
 async def test_partition_is_deselected_when_its_reassignment_finishes(stage: Stage) -> None:
-    stage.little.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
+    stage.kafka.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")
         await ui.type("reassignments")
@@ -405,7 +406,7 @@ async def test_partition_is_deselected_when_its_reassignment_finishes(stage: Sta
         await ui.press("space")
         await ui.until(lambda: "1 marked" in ui.text)
         await ui.until(lambda: all(worker.is_finished for worker in ui.app.workers))
-        del stage.little.moving["payments", 0]
+        del stage.kafka.moving["payments", 0]
         ui.feed.clocks.passed += 2
         ui.app.pages.view.update_view()
         await ui.until(lambda: ui.lines[2].startswith("Reassignments  1 partition"))
@@ -446,8 +447,8 @@ async def test_recreate_form_is_prefilled_with_the_deleted_topics_definition(
     stage.cluster.operator._paths = replace(
         stage.cluster.operator._paths, definitions=ChangePaths().definitions
     )
-    stage.admin.configs["payments"] = {"retention.ms": "3600000", "max.message.bytes": "9"}
-    snapshot = replace(SNAPSHOT, cluster_id=stage.admin.cluster_id)
+    stage.kafka.configs["payments"] = {"retention.ms": "3600000", "max.message.bytes": "9"}
+    snapshot = replace(SNAPSHOT, cluster_id=stage.kafka.cluster_id)
     async with console(snapshot, cluster=stage.cluster) as ui:
         await ui.press("3")
         await opened(ui, "G", "ctrl+d")

@@ -1,4 +1,4 @@
-"""Changing brokers from the console, on an in-memory cluster."""
+"""Changing brokers from the console, on a simulated cluster."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def stage(tmp_path: Path) -> Stage:
 
 
 async def test_dynamic_broker_config_can_be_reverted_to_its_inherited_value(stage: Stage) -> None:
-    stage.little.brokers["1"] = {"log.retention.ms": "7"}
+    stage.kafka.broker_configs["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")
         await ui.until(lambda: "Broker 1 configs" in ui.text and "this broker" in ui.text)
@@ -25,14 +25,14 @@ async def test_dynamic_broker_config_can_be_reverted_to_its_inherited_value(stag
         await opened(ui, "e")
         assert "> 7" in ui.text
         await ui.press("shift+tab", "right", "ctrl+s")
-        await ui.until(lambda: "log.retention.ms   7 (broker) → inherited value" in ui.text)
+        await ui.until(lambda: "log.retention.ms   7 (broker) → 7d (default)" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Changed broker 1" in ui.text)
-        assert stage.little.brokers["1"] == {}
+        assert stage.kafka.broker_configs["1"] == {}
         await ui.pass_time(1.0)
         await ui.until(lambda: "this broker" not in ui.text)
-        stage.little.brokers["1"] = {"log.retention.ms": "9"}
+        stage.kafka.broker_configs["1"] = {"log.retention.ms": "9"}
         await ui.press("r")
         await ui.pass_time(1.0)
         await ui.until(lambda: "this broker" in ui.text)
@@ -46,7 +46,7 @@ async def test_edit_shortcut_on_a_broker_page_opens_that_brokers_config_form(sta
 
 
 async def test_broker_config_form_can_set_the_cluster_wide_default(stage: Stage) -> None:
-    stage.little.brokers["1"] = {"log.retention.ms": "7"}
+    stage.kafka.broker_configs["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")
         await ui.until(lambda: "this broker" in ui.text)
@@ -60,13 +60,13 @@ async def test_broker_config_form_can_set_the_cluster_wide_default(stage: Stage)
         await ui.type("all brokers")
         await ui.press("enter")
         await ui.until(lambda: "Changed all brokers: log.retention.ms=9." in ui.text)
-        assert stage.little.brokers == {"": {"log.retention.ms": "9"}, "1": {"log.retention.ms": "7"}}
+        assert stage.kafka.broker_configs == {"": {"log.retention.ms": "9"}, "1": {"log.retention.ms": "7"}}
 
 
 async def test_config_screen_drops_the_previous_brokers_values_when_another_broker_is_opened(
     stage: Stage,
 ) -> None:
-    stage.little.brokers["1"] = {"log.retention.ms": "7"}
+    stage.kafka.broker_configs["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")
         await ui.until(lambda: "this broker" in ui.text)
@@ -87,4 +87,4 @@ async def test_dead_broker_is_unregistered_after_its_id_is_typed(stage: Stage) -
         await ui.type("9")
         await ui.press("enter")
         await ui.until(lambda: "Unregistered broker 9." in ui.text)
-        assert 9 not in stage.little.registered
+        assert 9 not in stage.kafka.fenced

@@ -1,4 +1,4 @@
-"""The form that creates a topic and the dialog that deletes one, on an in-memory cluster."""
+"""The form that creates a topic and the dialog that deletes one, on a simulated cluster."""
 
 from __future__ import annotations
 
@@ -12,20 +12,21 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
+from ktui.adapters.changes.admin import ClusterInfo
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.model import BrokerState, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.tui.views.topics import changes as topic_changes
-from tests.adapters.changes.fake_admin import FIRST_ID, FakeAdmin
+from ktui.tui.views.topics import changes as topic_dialogs
+from tests.adapters.changes.scenarios import fail_topic_metadata, topic_changes, validated_creations
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import sizes, small, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
@@ -35,17 +36,18 @@ SNAPSHOT = small()
 
 
 @pytest.fixture
-def admin() -> FakeAdmin:
-    made = FakeAdmin()
+def kafka() -> SimulatedCluster:
+    kafka = SimulatedCluster()
     for one in SNAPSHOT.topics:
         rows = ((1, 2, 3),) * one.partition_count
-        made.put(one.name, rows, is_internal=one.is_internal)
-        made.configs[one.name] = {}
-    return made
+        kafka.put(one.name, rows, is_internal=one.is_internal)
+    kafka.topics["payments"][0].size = 4096
+    kafka.properties["min.insync.replicas"] = "2"
+    return kafka
 
 
 @pytest.fixture
-def cluster(admin: FakeAdmin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
+def cluster(kafka: SimulatedCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
         configs = (
             value("retention.ms", "129600000", ConfigSource.TOPIC),
@@ -56,7 +58,7 @@ def cluster(admin: FakeAdmin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     return SimpleNamespace(
-        operator=ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01)),
+        operator=ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01)),
         pool=SilentPool(),
     )
 
@@ -73,36 +75,37 @@ async def opened(ui: Console, *keys: str) -> None:
     await ui.until(lambda: "╭" in ui.text)
 
 
-async def test_create_topic_form_shows_the_broker_defaults(cluster: Any, admin: FakeAdmin) -> None:
+async def test_create_topic_form_shows_the_broker_defaults(cluster: Any, kafka: SimulatedCluster) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
         assert "Create a topic" in ui.text
-        assert ui.text.count("broker default") >= 5
+        assert ui.text.count("broker default") >= 4
+        assert "7d (default)" in ui.text
         await ui.press("escape")
         assert "╭" not in ui.text
-        assert admin.sent == []
-        assert admin.dry_runs == []
+        assert kafka.changes == []
+        assert validated_creations(kafka) == []
 
 
 @pytest.mark.thorough
 async def test_create_topic_form_offers_rf_3_on_three_brokers_although_the_default_is_1(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
-    admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
+    kafka.properties |= {"default.replication.factor": "1", "min.insync.replicas": "1"}
     async with topics(cluster) as ui:
         await opened(ui, "n")
         assert "safer than the broker default of 1" in ui.text
         await ui.type("fresh")
         await ui.press("ctrl+s")
-        await ui.until(lambda: bool(admin.sent))
-        assert admin.sent == [CreateTopic("fresh", 1, 3, {"min.insync.replicas": "2"})]
+        await ui.until(lambda: bool(kafka.changes))
+        assert topic_changes(kafka) == [CreateTopic("fresh", 1, 3, {"min.insync.replicas": "2"})]
 
 
 @pytest.mark.thorough
 async def test_create_topic_form_offers_rf_2_and_says_why_if_only_two_brokers_are_registered(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
-    admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
+    kafka.properties |= {"default.replication.factor": "1", "min.insync.replicas": "1"}
     *up, away = SNAPSHOT.brokers
     snapshot = replace(
         SNAPSHOT, brokers=(*up, replace(away, state=BrokerState.MISSING, is_unregistered=True))
@@ -112,32 +115,32 @@ async def test_create_topic_form_offers_rf_2_and_says_why_if_only_two_brokers_ar
         await ui.until(lambda: ui.text.count("only 2 of 3 brokers are up") == 2)
         await ui.type("fresh")
         await ui.press("ctrl+s")
-        await ui.until(lambda: bool(admin.sent))
-        assert admin.sent == [CreateTopic("fresh", 1, 2, {})]
+        await ui.until(lambda: bool(kafka.changes))
+        assert topic_changes(kafka) == [CreateTopic("fresh", 1, 2, {})]
 
 
 async def test_submitting_the_form_creates_the_topic_and_opens_its_page(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
     async with topics(cluster) as ui:
-        admin.on_change = lambda: ui.feed.publish(_with("fresh"))
+        kafka.on_change = lambda: ui.feed.publish(_with("fresh"))
         await opened(ui, "n")
         await ui.type("fresh")
         assert "ktui topic create fresh --partitions 1 --replication-factor 3 -b h:9092" in ui.text
         await ui.press("ctrl+s")
         await ui.until(lambda: ui.lines[2].startswith("fresh  ID "))
         wanted = CreateTopic("fresh", 1, 3, {})
-        assert admin.dry_runs == []
-        assert admin.sent == [wanted]
+        assert validated_creations(kafka) == []
+        assert topic_changes(kafka) == [wanted]
         assert ui.feed.refreshes == 1
         await ui.until(lambda: "Created fresh" in ui.text)
 
 
 @pytest.mark.thorough
 async def test_new_topic_is_not_opened_after_the_user_has_navigated_away(
-    cluster: Any, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
+    cluster: Any, kafka: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(topic_changes, "PREFETCH_TIMEOUT_S", 60.0)
+    monkeypatch.setattr(topic_dialogs, "PREFETCH_TIMEOUT_S", 60.0)
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")
@@ -157,7 +160,7 @@ def _with(name: str) -> Any:
 
 
 async def test_create_topic_form_rejects_an_existing_name_without_sending_a_request(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
@@ -166,35 +169,37 @@ async def test_create_topic_form_rejects_an_existing_name_without_sending_a_requ
         assert "! A topic with this name already exists." in ui.text
         await ui.press("ctrl+s")
         assert "A topic with this name already exists." in ui.text
-        assert admin.sent == []
+        assert kafka.changes == []
 
 
-async def test_rejected_topic_creation_shows_the_controllers_message(cluster: Any, admin: FakeAdmin) -> None:
-    admin.answer = ChangeResult(44, "No topic without an owner.")
+async def test_rejected_topic_creation_shows_the_controllers_message(
+    cluster: Any, kafka: SimulatedCluster
+) -> None:
+    kafka.reject(ApiKey.CREATE_TOPICS, 44, "No topic without an owner.")
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")
         await ui.press("ctrl+s")
         await ui.until(lambda: "the request violates a cluster policy: No topic" in ui.text)
         assert "> fresh" in ui.text
-        assert "fresh" not in admin.topics
+        assert "fresh" not in kafka.topics
 
 
 @pytest.mark.thorough
 async def test_create_topic_form_says_nothing_was_created_if_the_preliminary_check_times_out(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")
-        admin.describe_error = NoResponseError("one:9092: no response within 10 s")
+        fail_topic_metadata(kafka, NoResponseError("one:9092: no response within 10 s"))
         await ui.press("ctrl+s")
         await ui.until(lambda: "Nothing was created: one:9092: no response within 10 s" in ui.text)
-        assert admin.sent == []
+        assert kafka.changes == []
 
 
 async def test_cloned_topic_has_the_same_partition_count_and_configs_as_the_original(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "G", "N")
@@ -202,8 +207,8 @@ async def test_cloned_topic_has_the_same_partition_count_and_configs_as_the_orig
         assert "max.message.bytes=9" in ui.text
         await ui.type("fresh")
         await ui.press("ctrl+s")
-        await ui.until(lambda: bool(admin.sent))
-        assert admin.sent == [
+        await ui.until(lambda: bool(kafka.changes))
+        assert topic_changes(kafka) == [
             CreateTopic("fresh", 12, 3, {"max.message.bytes": "9", "retention.ms": "129600000"})
         ]
 
@@ -245,7 +250,9 @@ async def test_very_long_topic_name_does_not_push_form_fields_off_the_screen(clu
 
 
 @pytest.mark.thorough
-async def test_create_topic_form_opens_even_if_the_broker_defaults_cannot_be_read(admin: FakeAdmin) -> None:
+async def test_create_topic_form_opens_even_if_the_broker_defaults_cannot_be_read(
+    kafka: SimulatedCluster,
+) -> None:
     async with topics(None) as ui:
         await opened(ui, "n")
         assert "default (unknown)" in ui.text
@@ -261,7 +268,7 @@ async def test_create_topic_form_does_not_open_without_a_connection(cluster: Any
         assert "╭" not in ui.text
 
 
-async def test_topic_is_deleted_only_after_its_name_is_typed(cluster: Any, admin: FakeAdmin) -> None:
+async def test_topic_is_deleted_only_after_its_name_is_typed(cluster: Any, kafka: SimulatedCluster) -> None:
     async with topics(cluster, environment="production") as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.until(lambda: "records will be lost" in ui.text)
@@ -270,11 +277,11 @@ async def test_topic_is_deleted_only_after_its_name_is_typed(cluster: Any, admin
         await ui.type("payment")
         await ui.press("enter")
         assert "Nothing was changed. Type the full name to confirm." in ui.text
-        assert admin.sent == []
+        assert kafka.changes == []
         await ui.type("s")
         await ui.press("enter")
         await ui.until(lambda: "Deleted payments." in ui.text)
-        assert admin.sent == [DeleteTopic("payments", FIRST_ID)]
+        assert topic_changes(kafka) == [DeleteTopic("payments", kafka.topic_ids["payments"])]
         await ui.press("escape")
         assert ui.feed.refreshes == 1
 
@@ -288,16 +295,18 @@ async def test_delete_dialog_marks_a_size_that_a_leader_has_failed_to_update(clu
 
 
 async def test_pressing_ctrl_d_repeatedly_does_not_confirm_a_topic_deletion(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.press("ctrl+d", "ctrl+d", "enter", "escape")
-        assert admin.sent == []
+        assert kafka.changes == []
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_deleting_the_open_topic_returns_to_the_topic_list(cluster: Any, admin: FakeAdmin) -> None:
+async def test_deleting_the_open_topic_returns_to_the_topic_list(
+    cluster: Any, kafka: SimulatedCluster
+) -> None:
     async with topics(cluster) as ui:
         await ui.press("G", "enter")
         await opened(ui, "ctrl+d")
@@ -308,7 +317,7 @@ async def test_deleting_the_open_topic_returns_to_the_topic_list(cluster: Any, a
 
 
 async def test_delete_dialog_refuses_to_delete_the_consumer_offsets_topic(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "i", "G", "ctrl+d")
@@ -317,26 +326,26 @@ async def test_delete_dialog_refuses_to_delete_the_consumer_offsets_topic(
         await ui.type("__consumer_offsets")
         await ui.press("enter")
         await ui.until(lambda: "╭" not in ui.text)
-        assert admin.sent == []
+        assert kafka.changes == []
 
 
-def block_planning(admin: FakeAdmin) -> asyncio.Event:
+def block_planning(kafka: SimulatedCluster) -> asyncio.Event:
     """Return an event that planning waits for."""
     may_respond = asyncio.Event()
-    real = admin.identity
+    real = kafka.admin.identity
 
     async def identity() -> ClusterInfo:
         await may_respond.wait()
         return await real()
 
-    admin.identity = identity  # type: ignore[method-assign]
+    kafka.admin.identity = identity  # type: ignore[method-assign]
     return may_respond
 
 
 async def test_deleting_an_internal_topic_is_refused_even_if_confirmed_before_the_plan_loads(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
-    may_respond = block_planning(admin)
+    may_respond = block_planning(kafka)
     async with topics(cluster) as ui:
         await opened(ui, "i", "G", "ctrl+d")
         await ui.type("__consumer_offsets")
@@ -344,13 +353,13 @@ async def test_deleting_an_internal_topic_is_refused_even_if_confirmed_before_th
         may_respond.set()
         await ui.until(lambda: "cannot be deleted" in ui.text and "Delete (refused)" in ui.text)
         assert "press enter again" not in ui.text
-        assert admin.sent == []
+        assert kafka.changes == []
 
 
 async def test_topic_deletion_needs_a_second_enter_if_confirmed_before_the_plan_loads(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
-    may_respond = block_planning(admin)
+    may_respond = block_planning(kafka)
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.type("payments")
@@ -358,16 +367,16 @@ async def test_topic_deletion_needs_a_second_enter_if_confirmed_before_the_plan_
         assert "Nothing has changed yet. Review the plan, then press enter again." in ui.text
         may_respond.set()
         await ui.until(lambda: "records will be lost" in ui.text)
-        assert admin.sent == []
+        assert kafka.changes == []
         await ui.press("enter")
         await ui.until(lambda: "Deleted payments." in ui.text)
 
 
 @pytest.mark.thorough
 async def test_confirmed_topic_deletion_is_sent_even_if_the_dialog_is_closed_at_once(
-    cluster: Any, admin: FakeAdmin
+    cluster: Any, kafka: SimulatedCluster
 ) -> None:
-    admin.takes_effect = False
+    kafka.takes_effect = False
     cluster.operator._wait_policy = WaitPolicy(1.0, 0.01)
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
@@ -376,7 +385,7 @@ async def test_confirmed_topic_deletion_is_sent_even_if_the_dialog_is_closed_at_
         await ui.press("enter", "escape")
         await ui.until(lambda: "╭" not in ui.text)
         await ui.until(lambda: any("payments" in line and "▌" in line for line in ui.lines))
-        assert len(admin.sent) == 1
+        assert len(kafka.changes) == 1
 
 
 async def test_delete_command_shows_an_error_unless_it_is_given_an_existing_topic(cluster: Any) -> None:
@@ -393,9 +402,10 @@ async def test_delete_command_shows_an_error_unless_it_is_given_an_existing_topi
 
 @pytest.mark.parametrize("is_deletion", [False, True])
 async def test_escape_cancels_the_wait_for_a_mutation_quota(
-    cluster: Any, admin: FakeAdmin, is_deletion: bool
+    cluster: Any, kafka: SimulatedCluster, is_deletion: bool
 ) -> None:
-    admin.answer = ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED, throttled_s=50)
+    api = ApiKey.DELETE_TOPICS if is_deletion else ApiKey.CREATE_TOPICS
+    kafka.reject(api, ErrorCode.THROTTLING_QUOTA_EXCEEDED, throttle_s=50)
     async with topics(cluster) as ui:
         await opened(ui, "ctrl+d" if is_deletion else "n")
         await ui.until(lambda: not is_deletion or "will be lost" in ui.text)
@@ -404,4 +414,4 @@ async def test_escape_cancels_the_wait_for_a_mutation_quota(
         await ui.until(lambda: "Waiting 50s" in ui.text)
         await ui.press("escape")
         await ui.until(lambda: " was not " in ui.text)
-        assert (len(admin.sent), "╭" in ui.text) == (1, not is_deletion)
+        assert (len(kafka.changes), "╭" in ui.text) == (1, not is_deletion)

@@ -17,9 +17,9 @@ from ktui.adapters.connectors import poller, problems
 from ktui.adapters.connectors.clusters import create_workers
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.application.notifications import PERSISTENT_TIMEOUT_S
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import small, without_broker_2
 from tests.tui.group_builders import detail, listed, part
 from tests.tui.group_builders import view as groups_of
@@ -40,7 +40,7 @@ def stub() -> Iterator[StubWorker]:
 async def ui(stub: StubWorker, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> AsyncIterator[Console]:
     target = ConnectionConfig(connect=(parse_web_address(stub.url, ""),), timeout_s=30)
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = ChangeExecutor(FakeAdmin(), target, paths=paths, patience=WaitPolicy(0.5, 0.01))
+    operator = ChangeExecutor(SimulatedCluster().admin, target, paths=paths, patience=WaitPolicy(0.5, 0.01))
     cluster = SimpleNamespace(target=target, operator=operator)
     monkeypatch.setattr(poller, "POLL_INTERVAL_S", 0.05)
     monkeypatch.setattr(poller, "_IDLE_FACTOR", 1)

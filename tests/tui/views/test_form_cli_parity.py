@@ -41,4 +41,4 @@ async def test_config_form_sends_several_configs_in_one_request(tmp_path: Path) 
         await ui.press("enter")
         await ui.until(lambda: "Changed " in ui.text)
         assert len(stage.sent(ApiKey.INCREMENTAL_ALTER_CONFIGS)) == 1
-        assert stage.little.topics["payments"] == {"retention.ms": "5000", "cleanup.policy": "compact"}
+        assert stage.kafka.configs["payments"] == {"retention.ms": "5000", "cleanup.policy": "compact"}

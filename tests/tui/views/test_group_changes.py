@@ -1,4 +1,4 @@
-"""Changing groups and ACLs from the console, on an in-memory cluster."""
+"""Changing groups and ACLs from the console, on a simulated cluster."""
 
 from __future__ import annotations
 
@@ -12,8 +12,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.acls.model import AclEntry
-from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.acls.model import AclEntry, ResourceKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
@@ -23,9 +22,9 @@ from ktui.adapters.groups.model import LagStatus
 from ktui.tui.dialogs import change_dialog
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.acls import view as access
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import READ, InMemoryGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER
+from tests.adapters.changes.scenarios import READ, with_groups
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import NOW, small
 from tests.tui.group_builders import BILLING, detail, part, view
 from tests.tui.harness import Console, console
@@ -34,10 +33,12 @@ from tests.tui.scripted_feed import SilentPool
 
 class Stage:
     def __init__(self, directory: Path) -> None:
-        admin = FakeAdmin()
-        self.groups: InMemoryGroups = with_groups(admin)
+        kafka = SimulatedCluster()
+        self.kafka: SimulatedCluster = with_groups(kafka)
         paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
-        operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
+        operator = ChangeExecutor(
+            kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01)
+        )
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
 
@@ -46,7 +47,7 @@ def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
     made = Stage(tmp_path)
 
     async def fetch(pool: Any) -> tuple[AclEntry, ...]:
-        return tuple(made.groups.rules)
+        return tuple(made.kafka.acls)
 
     monkeypatch.setattr(access, "fetch_acls", fetch)
     return made
@@ -78,16 +79,16 @@ async def test_offset_reset_shows_the_new_offsets_before_it_is_applied(stage: St
         await ui.press("shift+tab", "end", "backspace")
         await ui.press("ctrl+s")
         await ui.until(lambda: "orders 0   3 → 7" in ui.text)
-        assert list(stage.groups.offsets["billing"].values()) == [3, 4]
+        assert list(stage.kafka.groups["billing"].values()) == [3, 4]
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Reset the offsets of billing in 2 partitions." in ui.text)
-        assert list(stage.groups.offsets["billing"].values()) == [7, 7]
+        assert list(stage.kafka.groups["billing"].values()) == [7, 7]
 
 
 async def test_share_group_offsets_are_reset_with_an_alter_share_group_offsets_request(stage: Stage) -> None:
-    stage.groups.types["billing"] = "share"
-    stage.groups.share_lags = {("orders", 0): 0, ("orders", 1): 6}
+    stage.kafka.group_types["billing"] = "share"
+    stage.kafka.share_lags = {("orders", 0): 0, ("orders", 1): 6}
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         await ui.press("left", "ctrl+s")
@@ -97,35 +98,35 @@ async def test_share_group_offsets_are_reset_with_an_alter_share_group_offsets_r
         await ui.press("enter")
         await ui.until(lambda: "Reset the offsets of billing in 2 partitions." in ui.text)
 
-    assert list(stage.groups.offsets["billing"].values()) == [0, 0]
-    assert [api for api, _ in stage.groups.admin.link.changes] == [ApiKey.ALTER_SHARE_GROUP_OFFSETS]
+    assert list(stage.kafka.groups["billing"].values()) == [0, 0]
+    assert [api for api, _ in stage.kafka.changes] == [ApiKey.ALTER_SHARE_GROUP_OFFSETS]
 
 
 async def test_offset_reset_plan_waits_until_the_group_has_no_members(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(change_dialog, "RETRY_INTERVAL_S", 0.05)
-    stage.groups.members["billing"] = [MEMBER]
+    stage.kafka.members["billing"] = [MEMBER]
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         await ui.press("left", "ctrl+s")
         await ui.until(lambda: "Keep this dialog open" in ui.text)
         assert "▲ billing was not changed: the group has 1 active member" in ui.text
         assert "Type yes" not in ui.text
-        del stage.groups.members["billing"]
+        del stage.kafka.members["billing"]
         await ui.until(lambda: "orders 0   3 → 0" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: list(stage.groups.offsets["billing"].values()) == [0, 0])
+        await ui.until(lambda: list(stage.kafka.groups["billing"].values()) == [0, 0])
         await ui.until(lambda: "You can restart the group's members now." in ui.text)
 
 
-@pytest.mark.parametrize("denied", [(SubjectKind.GROUP, "billing"), (SubjectKind.TOPIC, "orders")])
+@pytest.mark.parametrize("denied", [(ResourceKind.GROUP, "billing"), (ResourceKind.TOPIC, "orders")])
 async def test_offset_reset_reports_a_missing_permission_instead_of_waiting_for_members_to_stop(
-    stage: Stage, denied: tuple[SubjectKind, str]
+    stage: Stage, denied: tuple[ResourceKind, str]
 ) -> None:
-    stage.groups.members["billing"] = [MEMBER]
-    stage.cluster.operator.admin.granted[denied] = frozenset({AclOperation.DESCRIBE})
+    stage.kafka.members["billing"] = [MEMBER]
+    stage.kafka.granted[denied] = frozenset({AclOperation.DESCRIBE})
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         await ui.press("left", "ctrl+s")
@@ -247,7 +248,7 @@ async def test_group_is_deleted_after_its_name_is_typed(stage: Stage) -> None:
         await ui.type("billing")
         await ui.press("enter")
         await ui.until(lambda: "Deleted group billing." in ui.text)
-        assert stage.groups.offsets == {}
+        assert stage.kafka.groups == {}
 
 
 async def test_offset_reset_and_group_deletion_are_disabled_in_a_read_only_console(stage: Stage) -> None:
@@ -258,7 +259,7 @@ async def test_offset_reset_and_group_deletion_are_disabled_in_a_read_only_conso
 
 
 async def test_acl_form_creates_topic_and_group_acls_if_the_consumer_role_is_chosen(stage: Stage) -> None:
-    stage.groups.rules = []
+    stage.kafka.acls = []
     async with console(small(), cluster=stage.cluster, size=(100, 40)) as ui:
         await ui.press("colon")
         await ui.type("acls")
@@ -277,7 +278,7 @@ async def test_acl_form_creates_topic_and_group_acls_if_the_consumer_role_is_cho
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Created 5 ACLs." in ui.text)
-        topics = [rule.name for rule in stage.groups.rules if rule.kind == "Topic"]
+        topics = [rule.name for rule in stage.kafka.acls if rule.kind == "Topic"]
         assert topics == ["orders", "orders", "payments", "payments"]
 
 
@@ -299,11 +300,11 @@ async def test_acls_can_be_created_and_deleted_from_the_acl_screen(stage: Stage)
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Created 1 ACL." in ui.text)
-        assert len(stage.groups.rules) == 2
+        assert len(stage.kafka.acls) == 2
         await ui.press("enter")
         await opened(ui, "ctrl+d")
         await ui.until(lambda: "- Allow User:alice Read on Topic orders" in ui.text)
         await ui.type("User:alice")
         await ui.press("enter")
         await ui.until(lambda: "Deleted 1 ACL." in ui.text)
-        assert READ not in stage.groups.rules
+        assert READ not in stage.kafka.acls

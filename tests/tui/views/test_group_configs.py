@@ -12,9 +12,8 @@ import pytest
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
-from tests.adapters.changes.in_memory_groups import with_groups
+from tests.adapters.changes.scenarios import with_groups
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import small
 from tests.tui.group_builders import view
 from tests.tui.harness import Console, console
@@ -24,14 +23,16 @@ RESET = "share.auto.offset.reset"
 
 
 @pytest.fixture
-def cluster() -> InMemoryCluster:
-    return InMemoryCluster(with_groups(FakeAdmin()).admin, groups={"billing": {RESET: "earliest"}})
+def kafka() -> SimulatedCluster:
+    kafka = with_groups(SimulatedCluster())
+    kafka.group_configs = {"billing": {RESET: "earliest"}}
+    return kafka
 
 
 @asynccontextmanager
-async def on_billing(cluster: InMemoryCluster, directory: Path) -> AsyncIterator[Console]:
+async def on_billing(kafka: SimulatedCluster, directory: Path) -> AsyncIterator[Console]:
     paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
-    operator = ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
+    operator = ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
     async with console(small(), cluster=SimpleNamespace(operator=operator, pool=SilentPool())) as ui:
         await ui.press("6")
         ui.feed.publish(groups=view())
@@ -41,9 +42,9 @@ async def on_billing(cluster: InMemoryCluster, directory: Path) -> AsyncIterator
 
 
 async def test_config_shortcut_lists_the_configs_of_the_selected_group(
-    cluster: InMemoryCluster, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
-    async with on_billing(cluster, tmp_path) as ui:
+    async with on_billing(kafka, tmp_path) as ui:
         await ui.press("d")
         await ui.until(lambda: RESET in ui.text)
         assert ui.line_with(RESET).split()[:4] == [RESET, "earliest", "this", "group"]
@@ -56,9 +57,9 @@ async def test_config_shortcut_lists_the_configs_of_the_selected_group(
 
 
 async def test_edit_shortcut_changes_the_selected_group_config(
-    cluster: InMemoryCluster, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
-    async with on_billing(cluster, tmp_path) as ui:
+    async with on_billing(kafka, tmp_path) as ui:
         await ui.press("d")
         await ui.until(lambda: RESET in ui.text)
         await ui.press("e")
@@ -70,23 +71,23 @@ async def test_edit_shortcut_changes_the_selected_group_config(
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Changed group billing" in ui.text)
-        assert cluster.groups == {"billing": {RESET: "latest"}}
+        assert kafka.group_configs == {"billing": {RESET: "latest"}}
 
 
 @pytest.mark.parametrize("keys", [("e",), ("enter", "e")], ids=["in the list", "on a partition"])
 async def test_edit_shortcut_opens_the_group_config_form_even_if_a_partition_row_is_selected(
-    cluster: InMemoryCluster, tmp_path: Path, keys: tuple[str, ...]
+    kafka: SimulatedCluster, tmp_path: Path, keys: tuple[str, ...]
 ) -> None:
-    async with on_billing(cluster, tmp_path) as ui:
+    async with on_billing(kafka, tmp_path) as ui:
         await ui.press(*keys)
         await ui.until(lambda: "Edit configs of group billing" in ui.text)
 
 
 @pytest.mark.parametrize("key", ["d", "e"])
 async def test_opening_group_configs_on_an_older_cluster_says_that_kafka_4_0_is_required(
-    cluster: InMemoryCluster, tmp_path: Path, key: str
+    kafka: SimulatedCluster, tmp_path: Path, key: str
 ) -> None:
-    cluster.groups = None
-    async with on_billing(cluster, tmp_path) as ui:
+    kafka.release = "3.9"
+    async with on_billing(kafka, tmp_path) as ui:
         await ui.press(key)
         await ui.until(lambda: "Kafka 4.0" in ui.text)

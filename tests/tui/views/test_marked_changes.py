@@ -22,10 +22,9 @@ from ktui.adapters.polling import topic_details
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.views.acls import view as acls_view
 from ktui.tui.views.users import view as users_view
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import with_groups
-from tests.adapters.changes.in_memory_incidents import InMemoryLoggers
-from tests.adapters.changes.in_memory_users import OLD, with_users
+from tests.adapters.changes.scenarios import with_groups, with_users
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.users import OLD
 from tests.tui.builders import small
 from tests.tui.group_builders import listed, view
 from tests.tui.harness import Console, console
@@ -39,14 +38,16 @@ USERS = ("ann", "bob", "cat")
 
 class Stage:
     def __init__(self, directory: Path) -> None:
-        self.admin = admin = FakeAdmin()
-        self.groups = with_groups(admin)
-        self.users = with_users(admin)
-        self.groups.offsets = {name: {("orders", 0): 3, ("orders", 1): 4} for name in GROUPS}
-        self.users.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in USERS}
+        self.kafka = kafka = SimulatedCluster()
+        self.kafka = with_groups(kafka)
+        self.kafka = with_users(kafka)
+        self.kafka.groups = {name: {("orders", 0): 3, ("orders", 1): 4} for name in GROUPS}
+        self.kafka.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in USERS}
         self.audit = directory / "audit.jsonl"
         paths = ChangePaths(self.audit, directory)
-        operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
+        operator = ChangeExecutor(
+            kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01)
+        )
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
 
@@ -85,7 +86,7 @@ async def test_bulk_change_skips_a_marked_row_that_the_filter_hides(ui: Console,
     assert "2 marked, 1 hidden" in ui.lines[2]
     await ui.press("ctrl+d")
     await confirm(ui, "delete 2 groups")
-    await ui.until(lambda: list(stage.groups.offsets) == ["billing"])
+    await ui.until(lambda: list(stage.kafka.groups) == ["billing"])
 
 
 async def test_delete_group_command_deletes_several_groups_after_a_single_confirmation(
@@ -93,7 +94,7 @@ async def test_delete_group_command_deletes_several_groups_after_a_single_confir
 ) -> None:
     await ui.command("delete-group dead-1 dead-2")
     await confirm(ui, "delete 2 groups")
-    await ui.until(lambda: list(stage.groups.offsets) == ["billing"])
+    await ui.until(lambda: list(stage.kafka.groups) == ["billing"])
 
 
 async def test_deletion_applies_to_the_marked_row_even_if_the_cursor_is_elsewhere(
@@ -101,7 +102,7 @@ async def test_deletion_applies_to_the_marked_row_even_if_the_cursor_is_elsewher
 ) -> None:
     await ui.press("j", "space", "ctrl+d")
     await confirm(ui, "dead-1")
-    await ui.until(lambda: list(stage.groups.offsets) == ["billing", "dead-2"])
+    await ui.until(lambda: list(stage.kafka.groups) == ["billing", "dead-2"])
 
 
 async def test_one_form_resets_the_offsets_of_all_marked_groups(ui: Console, stage: Stage) -> None:
@@ -110,7 +111,7 @@ async def test_one_form_resets_the_offsets_of_all_marked_groups(ui: Console, sta
     await ui.press("right", "ctrl+s")
     await confirm(ui, "yes")
     await ui.until(lambda: ui.app.state.changes_done == 1)
-    offsets = stage.groups.offsets
+    offsets = stage.kafka.groups
     assert offsets["dead-1"] == offsets["dead-2"] != offsets["billing"]
 
 
@@ -122,10 +123,10 @@ async def test_reset_is_refused_if_an_offset_moves_while_the_dialog_is_open(
     await ui.until(lambda: "Reset offsets" in ui.text)
     await ui.press("right", "ctrl+s")
     await ui.until(lambda: "Type yes" in ui.text)
-    stage.groups.offsets["dead-1"]["orders", 0] = 8
+    stage.kafka.groups["dead-1"]["orders", 0] = 8
     await confirm(ui, "yes")
     await ui.until(lambda: "since the plan was made" in ui.text)
-    assert stage.groups.offsets["dead-1"]["orders", 0] == 8
+    assert stage.kafka.groups["dead-1"]["orders", 0] == 8
 
 
 async def test_bulk_user_deletion_writes_one_audit_log_result_per_user(ui: Console, stage: Stage) -> None:
@@ -133,11 +134,11 @@ async def test_bulk_user_deletion_writes_one_audit_log_result_per_user(ui: Conso
     await ui.press("ctrl+d")
     await confirm(ui, "ann")
     assert "Delete a SCRAM user: 3 marked rows" in ui.text
-    assert len(stage.users.users) == 3
+    assert len(stage.kafka.users) == 3
     await ui.press(*["backspace"] * 3)
     await confirm(ui, "delete 3 users")
     await ui.until(lambda: ui.app.state.changes_done == 1)
-    assert not stage.users.users
+    assert not stage.kafka.users
     results = [json.loads(line).get("outcome") for line in stage.audit.read_text().splitlines()]
     assert results.count("done") == 3
 
@@ -146,24 +147,24 @@ async def test_bulk_change_stops_at_the_first_failure(ui: Console, stage: Stage)
     await mark_all_users(ui)
     await ui.press("ctrl+d")
     await ui.until(lambda: "To undo" in ui.text)
-    del stage.users.users["bob"]
+    del stage.kafka.users["bob"]
     await confirm(ui, "delete 3 users")
     await ui.until(lambda: "Stopped at bob, after 1 of 3 changes." in ui.text)
     assert "Done: ann." in ui.text
     assert "Not attempted: cat." in ui.text
-    assert list(stage.users.users) == ["cat"]
+    assert list(stage.kafka.users) == ["cat"]
 
 
 async def test_failed_bulk_change_reports_which_items_were_completed_and_which_were_skipped(
     stage: Stage,
 ) -> None:
     names = [f"user-{number:02}" for number in range(20)]
-    stage.users.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in names}
+    stage.kafka.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in names}
     operation = OPERATIONS_BY_NAME["delete-user"]
     executor = stage.cluster.operator
     batch = ChangeBatch(tuple(operation.build_change({"user": name, "mechanisms": ()}) for name in names))
     plans = await batch.plan(executor)
-    del stage.users.users["user-10"]
+    del stage.kafka.users["user-10"]
     assert (await batch.apply(executor, plans)).notes[1:] == (
         "Done: the 10 changes from user-00 to user-09.",
         "Not attempted: the 9 changes from user-11 to user-19.",
@@ -174,7 +175,7 @@ async def test_bulk_deletion_stops_if_one_deletion_is_accepted_but_does_not_take
     ui: Console, stage: Stage
 ) -> None:
     await mark_all_users(ui)
-    stage.admin.takes_effect = False
+    stage.kafka.takes_effect = False
     await ui.press("ctrl+d")
     await confirm(ui, "delete 3 users")
     await ui.until(lambda: "Stopped at ann, after 0 of 3 changes." in ui.text)
@@ -185,11 +186,11 @@ async def test_bulk_deletion_stops_if_one_deletion_is_accepted_but_does_not_take
 
 async def test_bulk_change_stops_if_the_cluster_id_changes_partway_through(ui: Console, stage: Stage) -> None:
     await mark_all_users(ui)
-    stage.admin.on_change = lambda: setattr(stage.admin, "cluster_id", "another")
+    stage.kafka.on_change = lambda: setattr(stage.kafka, "cluster_id", "another")
     await ui.press("ctrl+d")
     await confirm(ui, "delete 3 users")
     await ui.until(lambda: "Stopped at bob" in ui.text)
-    assert list(stage.users.users) == ["bob", "cat"]
+    assert list(stage.kafka.users) == ["bob", "cat"]
     assert "planned for cluster" in stage.audit.read_text().splitlines()[-1]
 
 
@@ -197,10 +198,10 @@ async def test_bulk_acl_deletion_dialog_can_copy_one_cli_command_per_marked_acl(
     ui: Console, stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     acls = [replace(RULES[0], principal=f"User:{name}", name=f"{name}-topic") for name in USERS]
-    stage.groups.rules = list(acls)
+    stage.kafka.acls = list(acls)
 
     async def fetch_acls(_: object) -> tuple[AclEntry, ...]:
-        return tuple(stage.groups.rules)
+        return tuple(stage.kafka.acls)
 
     monkeypatch.setattr(acls_view, "fetch_acls", fetch_acls)
     await ui.command("acls")
@@ -214,11 +215,11 @@ async def test_bulk_acl_deletion_dialog_can_copy_one_cli_command_per_marked_acl(
         assert f"--confirm User:{name}" in command
     await confirm(ui, "delete 2 ACLs")
     await ui.until(lambda: ui.app.state.changes_done == 1)
-    assert stage.groups.rules == acls[2:]
+    assert stage.kafka.acls == acls[2:]
 
 
 async def test_log_level_change_applies_to_all_marked_loggers(ui: Console, stage: Stage) -> None:
-    loggers = InMemoryLoggers(stage.admin)
+    kafka = stage.kafka
     stage.cluster.log_level_timers = LogLevelTimers(stage.cluster.operator)
     await ui.command("log-levels 1")
     await ui.until(lambda: "kafka.request.logger" in ui.text)
@@ -231,7 +232,7 @@ async def test_log_level_change_applies_to_all_marked_loggers(ui: Console, stage
     assert "kafka.request.logger on broker 1, kafka.log on broker 1" in ui.text
     await confirm(ui, "yes")
     await ui.until(lambda: ui.app.state.changes_done == 1)
-    assert loggers.levels == {
+    assert kafka.loggers == {
         "root": "INFO",
         "kafka": None,
         "kafka.log": "DEBUG",
@@ -251,7 +252,7 @@ async def test_set_password_is_refused_if_several_users_are_marked(ui: Console) 
 
 async def test_a_config_is_changed_on_all_marked_brokers(tmp_path: Path) -> None:
     stage = administration.Stage(tmp_path)
-    stage.little.brokers.update({broker: {"log.retention.ms": "1"} for broker in "123"})
+    stage.kafka.broker_configs.update({broker: {"log.retention.ms": "1"} for broker in "123"})
     async with console(small(), cluster=stage.cluster, size=(100, 40), first_screen="brokers") as ui:
         await ui.press("space", "space", "e")
         await ui.until(lambda: "Edit configs of 2 brokers" in ui.text)
@@ -263,7 +264,7 @@ async def test_a_config_is_changed_on_all_marked_brokers(tmp_path: Path) -> None
         await ui.until(lambda: ui.app.state.changes_done == 1)
         changed = {
             broker
-            for broker, configs in stage.little.brokers.items()
+            for broker, configs in stage.kafka.broker_configs.items()
             if configs.get("log.retention.ms") == "7"
         }
         assert changed == {"1", "2"}
@@ -274,7 +275,7 @@ async def test_edit_shortcut_removes_the_overrides_of_all_marked_topic_configs(
 ) -> None:
     stage = administration.Stage(tmp_path)
     overrides = {"max.message.bytes": "9", "retention.ms": "1000", "segment.ms": "5"}
-    stage.little.topics["payments"] = dict(overrides)
+    stage.kafka.configs["payments"] = dict(overrides)
 
     async def fetch_details(*_: object, **__: object) -> topic_details.TopicDetails:
         configs = (
@@ -292,7 +293,7 @@ async def test_edit_shortcut_removes_the_overrides_of_all_marked_topic_configs(
         await ui.until(lambda: "Reset 2 configs" in ui.text)
         await confirm(ui, "yes")
         await ui.until(lambda: ui.app.state.changes_done == 1)
-        assert stage.little.topics["payments"] == {"segment.ms": "5"}
+        assert stage.kafka.configs["payments"] == {"segment.ms": "5"}
 
 
 async def test_unexpected_error_is_shown_in_the_bulk_change_dialog(

@@ -1,4 +1,4 @@
-"""Creating, changing and deleting quotas from the console, on an in-memory cluster."""
+"""Creating, changing and deleting quotas from the console, on a simulated cluster."""
 
 from __future__ import annotations
 
@@ -15,28 +15,28 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.quotas import view as quotas_view
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_quotas import ALICE, InMemoryQuotas
+from tests.adapters.changes.scenarios import ALICE, listed_quotas, with_quotas
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 
 
 @pytest.fixture
-def quotas(monkeypatch: pytest.MonkeyPatch) -> InMemoryQuotas:
-    made = InMemoryQuotas(FakeAdmin())
+def kafka(monkeypatch: pytest.MonkeyPatch) -> SimulatedCluster:
+    kafka = with_quotas(SimulatedCluster())
 
     async def fetch(pool: Any) -> tuple[Quota, ...]:
-        return made.listed
+        return listed_quotas(kafka)
 
     monkeypatch.setattr(quotas_view, "fetch_quotas", fetch)
-    return made
+    return kafka
 
 
 @asynccontextmanager
-async def on_quotas(quotas: InMemoryQuotas, directory: Path, **settings: Any) -> AsyncIterator[Console]:
+async def on_quotas(kafka: SimulatedCluster, directory: Path, **settings: Any) -> AsyncIterator[Console]:
     paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
-    operator = ChangeExecutor(quotas.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
+    operator = ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
     cluster = SimpleNamespace(operator=operator, pool=SilentPool())
     async with console(small(), cluster=cluster, **settings) as ui:
         await ui.press("colon")
@@ -53,10 +53,10 @@ async def opened(ui: Console, key: str) -> None:
 
 @pytest.mark.thorough
 async def test_quota_can_be_created_when_the_cluster_has_no_quotas_yet(
-    quotas: InMemoryQuotas, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
-    quotas.quotas.clear()
-    async with on_quotas(quotas, tmp_path) as ui:
+    kafka.quotas.clear()
+    async with on_quotas(kafka, tmp_path) as ui:
         assert "a new" in ui.keys
         assert "e edit" not in ui.keys
         await opened(ui, "a")
@@ -72,14 +72,14 @@ async def test_quota_can_be_created_when_the_cluster_has_no_quotas_yet(
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Set quotas for user bob: producer rate 20 MB/s." in ui.text)
-    assert quotas.quotas == {(("user", "bob"),): {"producer_byte_rate": 20e6}}
+    assert kafka.quotas == {(("user", "bob"),): {"producer_byte_rate": 20e6}}
 
 
 @pytest.mark.thorough
 async def test_quota_form_offers_only_the_connection_rate_if_the_entity_is_an_ip(
-    quotas: InMemoryQuotas, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
-    async with on_quotas(quotas, tmp_path) as ui:
+    async with on_quotas(kafka, tmp_path) as ui:
         await opened(ui, "a")
         assert "Producer rate" in ui.text
         assert "Connection rate" not in ui.text
@@ -92,9 +92,9 @@ async def test_quota_form_offers_only_the_connection_rate_if_the_entity_is_an_ip
 
 
 async def test_quota_form_is_prefilled_with_the_selected_entitys_quotas(
-    quotas: InMemoryQuotas, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
-    async with on_quotas(quotas, tmp_path) as ui:
+    async with on_quotas(kafka, tmp_path) as ui:
         await opened(ui, "e")
         assert "Set quotas: user alice" in ui.text
         assert "5M" in ui.line_with("Producer rate")
@@ -107,16 +107,16 @@ async def test_quota_form_is_prefilled_with_the_selected_entitys_quotas(
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Set quotas for user alice" in ui.text)
-    assert quotas.quotas == {ALICE: {"consumer_byte_rate": 1e6}}
+    assert kafka.quotas == {ALICE: {"consumer_byte_rate": 1e6}}
 
 
 @pytest.mark.thorough
 async def test_untouched_quota_fields_do_not_overwrite_a_concurrent_change(
-    quotas: InMemoryQuotas, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
-    async with on_quotas(quotas, tmp_path) as ui:
+    async with on_quotas(kafka, tmp_path) as ui:
         await opened(ui, "e")
-        quotas.quotas[ALICE] = {"producer_byte_rate": 1e6}
+        kafka.quotas[ALICE] = {"producer_byte_rate": 1e6}
         await ui.press("ctrl+s")
         assert "Specify at least one quota to set." in ui.text
         await ui.press("tab")
@@ -127,43 +127,43 @@ async def test_untouched_quota_fields_do_not_overwrite_a_concurrent_change(
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Set quotas for user alice" in ui.text)
-    assert quotas.quotas == {ALICE: {"producer_byte_rate": 1e6, "consumer_byte_rate": 2e6}}
+    assert kafka.quotas == {ALICE: {"producer_byte_rate": 1e6, "consumer_byte_rate": 2e6}}
 
 
 async def test_quotas_of_a_user_are_deleted_after_the_user_name_is_confirmed(
-    quotas: InMemoryQuotas, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
-    async with on_quotas(quotas, tmp_path) as ui:
+    async with on_quotas(kafka, tmp_path) as ui:
         await opened(ui, "ctrl+d")
         await ui.until(lambda: "producer rate   5 MB/s → none" in ui.text)
         await ui.type("alice")
         await ui.press("enter")
         await ui.until(lambda: "Deleted quotas for user alice: producer rate." in ui.text)
-    assert quotas.quotas == {}
+    assert kafka.quotas == {}
 
 
 async def test_quota_of_an_unsupported_entity_type_cannot_be_changed(
-    quotas: InMemoryQuotas, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
     """Naming only the user would change a different quota."""
-    quotas.quotas = {(("user", "alice"), ("cell", "7")): {"producer_byte_rate": 5e6}}
-    async with on_quotas(quotas, tmp_path) as ui:
+    kafka.quotas = {(("user", "alice"), ("cell", "7")): {"producer_byte_rate": 5e6}}
+    async with on_quotas(kafka, tmp_path) as ui:
         assert "a new" in ui.keys
         await ui.press("ctrl+d", "e")
         assert "╭" not in ui.text
 
 
-async def test_read_only_console_offers_no_quota_changes(quotas: InMemoryQuotas, tmp_path: Path) -> None:
-    async with on_quotas(quotas, tmp_path, is_read_only=True) as ui:
+async def test_read_only_console_offers_no_quota_changes(kafka: SimulatedCluster, tmp_path: Path) -> None:
+    async with on_quotas(kafka, tmp_path, is_read_only=True) as ui:
         assert "a new" not in ui.keys
         await ui.press("a", "e", "ctrl+d")
         assert "╭" not in ui.text
 
 
 async def test_delete_scram_user_form_opens_empty_even_if_a_users_quota_is_selected(
-    quotas: InMemoryQuotas, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
-    async with on_quotas(quotas, tmp_path) as ui:
+    async with on_quotas(kafka, tmp_path) as ui:
         await ui.press("colon")
         await ui.type("delete-user")
         await ui.press("enter")
@@ -172,12 +172,12 @@ async def test_delete_scram_user_form_opens_empty_even_if_a_users_quota_is_selec
 
 
 async def test_bulk_quota_edit_sets_the_rate_on_each_marked_entity_and_keeps_its_other_quotas(
-    quotas: InMemoryQuotas, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
     others = ((("client-id", "alice"),), (("user", None),))
-    quotas.quotas |= {entity: {"consumer_byte_rate": 1e6} for entity in others}
-    before = {entity: dict(limits) for entity, limits in quotas.quotas.items()}
-    async with on_quotas(quotas, tmp_path, size=(100, 50)) as ui:
+    kafka.quotas |= {entity: {"consumer_byte_rate": 1e6} for entity in others}
+    before = {entity: dict(limits) for entity, limits in kafka.quotas.items()}
+    async with on_quotas(kafka, tmp_path, size=(100, 50)) as ui:
         await ui.press("asterisk")
         await opened(ui, "e")
         await ui.type("7M")
@@ -186,7 +186,7 @@ async def test_bulk_quota_edit_sets_the_rate_on_each_marked_entity_and_keeps_its
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: ui.app.state.changes_done == 1 and not ui.app.has_dialog)
-        assert quotas.quotas == {
+        assert kafka.quotas == {
             entity: limits | {"producer_byte_rate": 7e6} for entity, limits in before.items()
         }
         await ui.command("filter alice")
@@ -195,4 +195,4 @@ async def test_bulk_quota_edit_sets_the_rate_on_each_marked_entity_and_keeps_its
         await ui.type("delete 2 quotas")
         await ui.press("enter")
         await ui.until(lambda: ui.app.state.changes_done == 2)
-        assert list(quotas.quotas) == [(("user", None),)]
+        assert list(kafka.quotas) == [(("user", None),)]

@@ -10,9 +10,9 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.schemas.subject_cache import RETRY_INTERVAL_S
 from ktui.tui.views.schemas import view
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.stateful_registry import StatefulRegistry
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 
@@ -158,7 +158,9 @@ async def test_subject_row_names_the_topic_whose_records_use_the_schema() -> Non
 @pytest.fixture
 def cluster(tmp_path: Path) -> SimpleNamespace:
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = ChangeExecutor(FakeAdmin(), ConnectionConfig(), paths=paths, patience=WaitPolicy(0.5, 0.01))
+    operator = ChangeExecutor(
+        SimulatedCluster().admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.5, 0.01)
+    )
     return SimpleNamespace(target=ConnectionConfig(), operator=operator)
 
 

@@ -16,8 +16,8 @@ from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, S
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.transactions.model import TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
-from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
-from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
+from tests.adapters.changes.scenarios import with_transactions
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import broker, kraft, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
@@ -26,23 +26,23 @@ SNAPSHOT = kraft([topic("orders", 2, brokers=(1,))], brokers=(broker(1),))
 
 
 @asynccontextmanager
-async def scanned(directory: Path, **settings: Any) -> AsyncIterator[tuple[Console, InMemoryTransactions]]:
+async def scanned(directory: Path, **settings: Any) -> AsyncIterator[tuple[Console, SimulatedCluster]]:
     """Run the console after a scan has found orders-0 hanging and orders-1 live, with `billing` waiting for both."""
-    fake = InMemoryTransactions(FakeAdmin())
+    kafka = with_transactions(SimulatedCluster())
     executor = ChangeExecutor(
-        fake.admin, ConnectionConfig(), paths=ChangePaths(directory / "audit", directory / "deleted")
+        kafka.admin, ConnectionConfig(), paths=ChangePaths(directory / "audit", directory / "deleted")
     )
 
     def publish(scan: TransactionsSnapshot) -> None:
         transactions = tuple(replace(transaction, groups=("billing",)) for transaction in scan.transactions)
         ui.feed.publish(transactions=replace(scan, transactions=transactions))
 
-    poller = TransactionPoller(_FakePool(fake.admin), lambda: SNAPSHOT, publish, timeout_s=1)
+    poller = TransactionPoller(kafka.pool, lambda: SNAPSHOT, publish, timeout_s=1)
     cluster = SimpleNamespace(operator=executor, pool=SilentPool(), transactions=poller)
     async with console(SNAPSHOT, cluster=cluster, **settings) as ui:
         await poller.scan(only_suspects=True)
         await ui.until(lambda: "orders-0 has a hanging transaction" in ui.text)
-        yield ui, fake
+        yield ui, kafka
 
 
 async def confirm(ui: Console, key: str, plan_text: str, name: str, outcome: str) -> None:
@@ -54,12 +54,12 @@ async def confirm(ui: Console, key: str, plan_text: str, name: str, outcome: str
 
 
 async def test_hanging_transaction_can_be_aborted_from_the_problems_screen(tmp_path: Path) -> None:
-    async with scanned(tmp_path) as (ui, fake):
+    async with scanned(tmp_path) as (ui, kafka):
         await ui.press("5")
         await ui.until(lambda: "Affects  billing" in ui.text)
         assert "28 offsets held back" in ui.text
         await confirm(ui, "H", "will never see", "orders", "Aborted the transaction at offset 12")
-        assert [api for api, _ in fake.admin.link.changes] == [ApiKey.WRITE_TXN_MARKERS]
+        assert [api for api, _ in kafka.changes] == [ApiKey.WRITE_TXN_MARKERS]
 
 
 async def test_abort_transaction_shortcut_on_the_overview_opens_the_transaction_list(
@@ -83,7 +83,7 @@ async def test_producer_that_blocks_a_group_can_be_fenced_from_the_problems_scre
 async def test_console_offers_to_abort_a_transaction_only_if_it_is_hanging(
     tmp_path: Path,
 ) -> None:
-    async with scanned(tmp_path) as (ui, fake):
+    async with scanned(tmp_path) as (ui, kafka):
         await ui.press("5")
         await ui.until(lambda: "Affects" in ui.text)
         await ui.press("enter")
@@ -95,7 +95,7 @@ async def test_console_offers_to_abort_a_transaction_only_if_it_is_hanging(
         await ui.press("H")
         assert "abort" not in ui.keys
         assert "╭" not in ui.text
-        fake.open.clear()
+        kafka.open.clear()
         await ui.pass_time(11)
         await ui.until(lambda: "No open transactions." in ui.text)
 

@@ -1,4 +1,4 @@
-"""Creating, updating and deleting SCRAM users from the console, on an in-memory cluster."""
+"""Creating, updating and deleting SCRAM users from the console, on a simulated cluster."""
 
 from __future__ import annotations
 
@@ -13,8 +13,9 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.users import view as users_view
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_users import NEW, InMemoryUsers, with_users
+from tests.adapters.changes.scenarios import with_users
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.users import NEW
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
@@ -22,16 +23,18 @@ from tests.tui.scripted_feed import SilentPool
 
 class Stage:
     def __init__(self, directory: Path) -> None:
-        admin = FakeAdmin()
-        self.users: InMemoryUsers = with_users(admin)
+        kafka = SimulatedCluster()
+        self.kafka: SimulatedCluster = with_users(kafka)
         paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
-        operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
+        operator = ChangeExecutor(
+            kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01)
+        )
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
     def listed(self) -> tuple[ScramUser, ...]:
         return tuple(
             ScramUser(name, {text: count for text, (count, _) in known.items()})
-            for name, known in self.users.users.items()
+            for name, known in self.kafka.users.items()
         )
 
 
@@ -58,7 +61,7 @@ async def opened(ui: Console, *keys: str) -> None:
 
 
 async def test_scram_user_is_created_once_both_password_entries_match(stage: Stage) -> None:
-    stage.users.users = {}
+    stage.kafka.users = {}
     async with console(small(), cluster=stage.cluster, size=(100, 34)) as ui:
         await go(ui, "users")
         await ui.until(lambda: "There are no users with SCRAM credentials." in ui.text)
@@ -80,7 +83,7 @@ async def test_scram_user_is_created_once_both_password_entries_match(stage: Sta
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Created user bob." in ui.text)
-        assert stage.users.users == {"bob": {"SCRAM-SHA-512": (4096, NEW)}}
+        assert stage.kafka.users == {"bob": {"SCRAM-SHA-512": (4096, NEW)}}
 
 
 async def test_users_screen_can_change_a_scram_password_and_delete_the_user(stage: Stage) -> None:
@@ -98,13 +101,13 @@ async def test_users_screen_can_change_a_scram_password_and_delete_the_user(stag
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Set the password of ann." in ui.text)
-        assert stage.users.users == {"ann": {"SCRAM-SHA-256": (8192, NEW)}}
+        assert stage.kafka.users == {"ann": {"SCRAM-SHA-256": (8192, NEW)}}
         await opened(ui, "ctrl+d")
         await ui.until(lambda: "8,192 iterations   → deleted" in ui.text)
         await ui.type("ann")
         await ui.press("enter")
         await ui.until(lambda: "Deleted user ann." in ui.text)
-        assert stage.users.users == {}
+        assert stage.kafka.users == {}
 
 
 async def test_deleting_a_user_from_the_command_bar_shows_which_credentials_will_be_removed(

@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.destructive.scenario import BACKUPS, GROUP, Fault, append
+from tests.support.clusters.simulated.calls import ROUTES
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.partition import NOW_MS, SimulatedPartition
 
@@ -62,6 +63,12 @@ def withhold_last_batch(cluster: SimulatedCluster) -> None:
     """Keep the records, but never return them."""
     batches = cluster.topics["orders"][0].batches
     batches[-1] = batches[-1]._replace(data=b"")
+
+
+def run_another_server(cluster: SimulatedCluster) -> None:
+    """Offer a mix of requests that no Kafka release has, without the sizes of logs."""
+    cluster.versions = {api: offered for api, offered in cluster.versions.items() if api in ROUTES}
+    cluster.disable(ApiKey.DESCRIBE_LOG_DIRS)
 
 
 def elect_unclean(cluster: SimulatedCluster) -> None:

@@ -48,6 +48,7 @@ class Scenario:
         self.requests: list[int] = []
         """The API keys of the requests since planning, including the one that is about to be served."""
         self.cluster = SimulatedCluster()
+        self.cluster.properties["log.retention.ms"] = "-1"
         self.cluster.before_request = self._before_request
         self.cluster.groups[GROUP] = dict(COMMITTED)
         for name, partitions in TOPICS.items():

@@ -195,7 +195,11 @@ DELETE_TOPIC: Final = {
     ),
     "fetches of a compacted topic stay empty on another server": Row(
         DELETE,
-        {at_start: faults.together(faults.compact_middle_batch, faults.withhold_last_batch)},
+        {
+            at_start: faults.together(
+                faults.run_another_server, faults.compact_middle_batch, faults.withhold_last_batch
+            )
+        },
         KEPT,
         {"orders": WITHOUT_MIDDLE_BATCH},
         {"orders": (range(3), ORDERS[1])},

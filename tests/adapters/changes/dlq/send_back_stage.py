@@ -1,4 +1,4 @@
-"""A fake cluster with dead-letter records to send back."""
+"""A simulated cluster with dead-letter records to send back."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from ktui.adapters.common.errors import (
     ConnectionLostError,
     UnknownOutcomeError,
 )
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_dead_letters
+from tests.adapters.changes.scenarios import DLQ, with_dead_letters
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual
 
 ALL = [b"v%d" % number for number in range(6)]
@@ -29,7 +29,7 @@ ALL = [b"v%d" % number for number in range(6)]
 class Stage:
     """Six dead-letter records, sent back in batches of two on a frozen clock."""
 
-    fake_cluster: InMemoryDeadLetters
+    cluster: SimulatedCluster
     folder: Path
     patch: pytest.MonkeyPatch
     target: ConnectionConfig
@@ -37,12 +37,12 @@ class Stage:
     @property
     def operator(self) -> ChangeExecutor:
         return ChangeExecutor(
-            self.fake_cluster.admin, self.target, paths=ChangePaths(self.folder / "audit", self.folder)
+            self.cluster.admin, self.target, paths=ChangePaths(self.folder / "audit", self.folder)
         )
 
     @property
     def seen(self) -> list[bytes]:
-        return sorted(self.fake_cluster.offsets)
+        return sorted(record.value for record in self.cluster.read("orders"))
 
     @property
     def journal(self) -> Path:
@@ -61,20 +61,19 @@ class Stage:
     def become_unreachable(self, api: ApiKey, *, has_effect: bool) -> None:
         """Make the cluster unreachable from this request on, until ktui gives up."""
         plan = self.plan()
-        link = self.fake_cluster.admin.link
-        own = link.request
+        own = self.cluster.respond
         is_gone = [False]
 
-        async def request(api_key: int, *args: Any, **named: Any) -> bytes:
+        async def respond(broker: int, api_key: int, *args: Any) -> Any:
             if api_key == api and has_effect and not is_gone[0]:
-                await own(api_key, *args, **named)
+                await own(broker, api_key, *args)
             is_gone[0] |= api_key == api
             if is_gone[0]:
                 raise ConnectionLostError("the network is gone")
-            return await own(api_key, *args, **named)
+            return await own(broker, api_key, *args)
 
         with self.patch.context() as patch:
-            patch.setattr(link, "request", request)
+            patch.setattr(self.cluster, "respond", respond)
             with pytest.raises(UnknownOutcomeError, match=r"last batch \(2 records\) was stored"):
                 self.apply(plan)
 
@@ -82,4 +81,4 @@ class Stage:
 @pytest.fixture
 def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
     monkeypatch.setattr(os, "fsync", lambda handle: None)
-    return Stage(with_dead_letters(FakeAdmin(), 6), tmp_path, monkeypatch, ConnectionConfig())
+    return Stage(with_dead_letters(SimulatedCluster(), 6), tmp_path, monkeypatch, ConnectionConfig())

@@ -5,11 +5,12 @@ from __future__ import annotations
 import asyncio
 import os
 import time
+from functools import partial
 from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.changes.dlq.selection import SendBack
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import ChangeProgress, OutcomeState
@@ -29,10 +30,9 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dlq.journal import Journal
 from tests.adapters.changes.dlq.send_back_stage import ALL, Stage, stage
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
-from tests.adapters.changes.in_memory_dead_letters import DLQ, Stored
-from tests.adapters.changes.in_memory_groups import InMemoryGroups
+from tests.adapters.changes.scenarios import DLQ, add_dead_letter, with_billing
 from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, streams_headers
+from tests.support.clusters.simulated.partition import PRODUCER_ID
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import topic
 
@@ -51,9 +51,11 @@ def test_repeated_dlq_send_back_skips_dead_letters_that_were_already_sent(stage:
 
 @pytest.mark.parametrize("readable", [(), ("audit",)])
 def test_dlq_send_back_plan_warns_if_consumer_groups_of_the_target_could_not_be_checked(stage, readable):
-    admin = stage.fake_cluster.admin
+    cluster = stage.cluster
     offsets = {name: {("orders", 0): 0} for name in ("billing", *readable)}
-    InMemoryGroups(admin, offsets, fetch_errors={"billing": ErrorCode.NOT_COORDINATOR})
+    with_billing(cluster)
+    cluster.offset_fetch_errors = {"billing": ErrorCode.NOT_COORDINATOR}
+    cluster.groups = offsets
     warnings = " ".join(stage.plan().warnings)
     assert "groups could not be checked" in warnings
     assert "may never be processed" not in warnings
@@ -62,7 +64,7 @@ def test_dlq_send_back_plan_warns_if_consumer_groups_of_the_target_could_not_be_
 
 def test_dlq_send_back_skips_dead_letters_that_arrive_after_planning(stage: Stage) -> None:
     plan = stage.plan()
-    stage.fake_cluster.fail(6)
+    add_dead_letter(stage.cluster, 6)
     stage.apply(plan)
     assert stage.seen == ALL
 
@@ -83,9 +85,8 @@ def test_dlq_send_back_suggests_the_retry_topic_of_its_target(
 
 
 def test_dlq_send_back_plan_warns_about_a_dead_letter_that_exceeds_max_message_bytes(stage: Stage) -> None:
-    InMemoryCluster(stage.fake_cluster.admin, topics={"orders": {"max.message.bytes": "200"}})
-    stage.fake_cluster.admin.link.set_handler(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
-    stage.fake_cluster.fail(6, besides=[("long", os.urandom(200))])
+    stage.cluster.configs |= {"orders": {"max.message.bytes": "200"}}
+    add_dead_letter(stage.cluster, 6, besides=[("long", os.urandom(200))])
     assert "cannot be sent: the record exceeds 200 bytes even when compressed" in " ".join(
         stage.plan().warnings
     )
@@ -96,7 +97,7 @@ def test_dlq_send_back_refuses_a_target_topic_where_masked_fields_would_be_visib
     stage: Stage, masked: str
 ) -> None:
     for name in ("open", "alike", "whole"):
-        stage.fake_cluster.make(name)
+        stage.cluster.put(name, ((1,),))
     rules = (
         MaskRule(masked, ".card"),
         MaskRule("open", ".name"),
@@ -134,14 +135,14 @@ OF_KARAFKA = (
 def test_dlq_send_back_sends_the_original_record_if_the_dead_letter_lacks_its_key_or_value(
     stage: Stage, key: bytes | None, value: bytes | None, headers: Headers
 ) -> None:
-    stage.fake_cluster.put((DLQ, 0), key, value, headers)
+    stage.cluster.append((DLQ, 0), key, value, headers)
     with pytest.raises(
         RequestError, match="key or value is missing, and the original record is no longer in its topic"
     ):
         stage.plan(only=(0, 6))
-    stage.fake_cluster.put(("orders", 1), b"key", b"value", [("own", b"1")])
+    stage.cluster.append(("orders", 1), b"key", b"value", [("own", b"1")])
     stage.send(only=(0, 6))
-    _, again = stage.fake_cluster.read("orders")
+    _, again = stage.cluster.read("orders")
     assert (again.key, again.value, again.headers) == (
         b"key",
         b"value",
@@ -150,25 +151,25 @@ def test_dlq_send_back_sends_the_original_record_if_the_dead_letter_lacks_its_ke
 
 
 def test_dlq_send_back_plan_warns_if_the_original_headers_cannot_be_recovered(stage: Stage) -> None:
-    stage.fake_cluster.put((DLQ, 0), b"key", b"value", streams_headers("orders", 1, 0, "X", "no"))
+    stage.cluster.append((DLQ, 0), b"key", b"value", streams_headers("orders", 1, 0, "X", "no"))
     assert "1 dead letter will be sent without the application's headers" in " ".join(stage.plan().warnings)
-    stage.fake_cluster.put(("orders", 1), b"key", b"value")
+    stage.cluster.append(("orders", 1), b"key", b"value")
     assert "headers" not in " ".join(stage.plan().warnings)
 
 
 def test_dead_letter_without_a_payload_is_not_sent_if_the_original_is_deleted_after_planning(
     stage: Stage,
 ) -> None:
-    stage.fake_cluster.put((DLQ, 0), None, None, streams_headers("orders", 1, 0, "X", "no"))
-    stage.fake_cluster.put(("orders", 1), b"key", b"value")
+    stage.cluster.append((DLQ, 0), None, None, streams_headers("orders", 1, 0, "X", "no"))
+    stage.cluster.append(("orders", 1), b"key", b"value")
     plan = stage.plan(only=(0, 6))
-    stage.fake_cluster.logs["orders", 1].clear()
+    stage.cluster.topics["orders"][1].batches.clear()
     assert stage.apply(plan).message.endswith("The rest could not be sent.")
 
 
 def test_dlq_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) -> None:
-    admin = stage.fake_cluster.admin
-    admin.put(DLQ, ((1,), (2,)), topic_id=admin.topics[DLQ].id, leaderless=(1,))
+    cluster = stage.cluster
+    cluster.put(DLQ, ((1,), (2,)), leaderless=(1,))
     assert stage.send(first=1).is_done
     outcome = stage.send()
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -199,7 +200,7 @@ def test_resumed_dlq_send_back_warns_of_duplicates_if_the_last_commit_cannot_be_
     stage: Stage,
 ) -> None:
     stage.become_unreachable(ApiKey.END_TXN, has_effect=True)
-    stage.fake_cluster.logs["orders", 0][0].data = stage.fake_cluster.logs[DLQ, 0][0].data
+    stage.cluster.topics["orders"][0].batches[0] = stage.cluster.topics[DLQ][0].batches[0]
     assert "The outcome of that batch is unknown, so it may be duplicated." in " ".join(stage.plan().warnings)
     assert stage.send().message.startswith("Sent 6 dead letters")
 
@@ -207,7 +208,7 @@ def test_resumed_dlq_send_back_warns_of_duplicates_if_the_last_commit_cannot_be_
 def test_resuming_a_non_transactional_dlq_send_back_duplicates_only_the_interrupted_batch(
     stage: Stage,
 ) -> None:
-    stage.fake_cluster.allows_transactions = False
+    stage.cluster.allows_transactions = False
     assert "After an interruption, the last batch (up to 2 records) may be duplicated." in " ".join(
         stage.plan().warnings
     )
@@ -218,7 +219,7 @@ def test_resuming_a_non_transactional_dlq_send_back_duplicates_only_the_interrup
 
 
 def test_dlq_send_back_plan_warns_of_duplicates_if_read_on_the_target_topic_is_denied(stage: Stage) -> None:
-    stage.fake_cluster.admin.granted[SubjectKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
+    stage.cluster.granted[ResourceKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
     plan = stage.plan()
     assert "each record once" not in " ".join(plan.facts)
     assert "the last batch cannot be checked and may be duplicated." in " ".join(plan.warnings)
@@ -227,19 +228,17 @@ def test_dlq_send_back_plan_warns_of_duplicates_if_read_on_the_target_topic_is_d
 def test_dlq_send_back_aborts_a_rejected_batch_and_resends_it_on_the_next_run(stage: Stage) -> None:
     def refuse(progress: ChangeProgress) -> None:
         if progress.message == "Sent back 2 of 6.":
-            stage.fake_cluster.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
+            stage.cluster.reject(ApiKey.PRODUCE, ErrorCode.NOT_ENOUGH_REPLICAS)
 
     outcome = stage.apply(stage.plan(), refuse)
     assert outcome.state is OutcomeState.INCOMPLETE
     assert "Sent 2 of 6" in outcome.message
     assert "min.insync.replicas" in outcome.message
-    assert [
-        read.committed for api, read in stage.fake_cluster.admin.link.changes if api is ApiKey.END_TXN
-    ] == [
+    assert [read.committed for api, read in stage.cluster.changes if api is ApiKey.END_TXN] == [
         True,
         False,
     ]
-    stage.fake_cluster.errors.clear()
+    stage.cluster.restore()
     stage.send()
     assert stage.seen == ALL
 
@@ -249,13 +248,17 @@ def test_interrupted_dlq_send_back_finishes_the_in_flight_batch(stage: Stage) ->
 
     async def interrupted() -> None:
         task = asyncio.ensure_future(stage.operator.apply(plan, typed="yes"))
-        stage.fake_cluster.admin.on_change = lambda: (
-            None if not stage.fake_cluster.written or task.cancelling() else task.cancel()
+        stage.cluster.on_change = lambda: (
+            None
+            if not stage.cluster.read("orders", is_committed=False) or task.cancelling()
+            else task.cancel()
         )
         await asyncio.wait([task])
 
     run_virtual(interrupted(), stage.patch)
-    assert stage.seen == sorted(one.value for one in stage.fake_cluster.read("orders", None)) == ALL[:2]
+    assert (
+        stage.seen == sorted(one.value for one in stage.cluster.read("orders", is_committed=False)) == ALL[:2]
+    )
     assert "Interrupted. Sent 2 dead letters" in (stage.folder / "audit").read_text()
 
 
@@ -263,11 +266,11 @@ def test_dead_letters_with_the_same_error_are_skipped_if_the_first_resent_record
     stage: Stage,
 ) -> None:
     for number in (6, 7):
-        stage.fake_cluster.fail(number, "too late")
+        add_dead_letter(stage.cluster, number, "too late")
 
     def fail_again(progress: ChangeProgress) -> None:
         if progress.message == "Sent back 1 of 8.":
-            stage.fake_cluster.fail(0)
+            add_dead_letter(stage.cluster, 0)
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -275,16 +278,8 @@ def test_dead_letters_with_the_same_error_are_skipped_if_the_first_resent_record
     assert stage.seen == [b"v0", b"v6", b"v7"]
 
 
-def open_transaction(stage: Stage) -> Stored:
-    """Append another producer's uncommitted record to the dead-letter topic."""
-    stage.fake_cluster.put((DLQ, 0), b"k", b"uncommitted")
-    stored = stage.fake_cluster.logs[DLQ, 0][-1]
-    stored.state = "open"
-    return stored
-
-
 def test_dlq_send_back_plan_fails_if_an_open_transaction_holds_back_all_dead_letters(stage: Stage) -> None:
-    stage.fake_cluster.logs[DLQ, 0][0].state = "open"
+    stage.cluster.topics[DLQ][0].open[PRODUCER_ID] = 0
     with pytest.raises(NoResponseError, match="an open transaction holds back 6 offsets"):
         stage.plan()
 
@@ -292,7 +287,7 @@ def test_dlq_send_back_plan_fails_if_an_open_transaction_holds_back_all_dead_let
 def test_dlq_send_back_is_incomplete_if_an_open_transaction_holds_back_some_dead_letters(
     stage: Stage,
 ) -> None:
-    stage.fake_cluster.logs[DLQ, 0][4].state = "open"
+    stage.cluster.topics[DLQ][0].open[PRODUCER_ID] = 4
     outcome = stage.send(without_transactions=True)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, ALL[:4])
     assert "an open transaction holds back 2 offsets" in outcome.message
@@ -307,9 +302,10 @@ def test_dlq_send_back_stops_after_one_record_if_an_open_transaction_blocks_the_
 ) -> None:
     def fail_again(progress: ChangeProgress) -> None:
         if progress.message == "Sent back 1 of 6.":
-            stored = open_transaction(stage)
-            asyncio.get_running_loop().call_later(lasts_s, setattr, stored, "state", "committed")
-            stage.fake_cluster.fail(0)
+            (log,) = stage.cluster.topics[DLQ]
+            log.begin_transaction()
+            asyncio.get_running_loop().call_later(lasts_s, partial(log.end_transaction, commit=False))
+            add_dead_letter(stage.cluster, 0)
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
@@ -326,15 +322,15 @@ def test_dlq_send_back_stops_after_one_record_if_an_open_transaction_blocks_the_
 def test_dlq_send_back_stops_after_one_record_if_a_dlq_partition_is_unreadable(
     stage: Stage, returns_to: int, reason: str
 ) -> None:
-    fake_cluster = stage.fake_cluster
-    fake_cluster.make(DLQ, 2)
+    cluster = stage.cluster
+    cluster.put(DLQ, ((1,),) * 2)
     plan = stage.plan(wait_s=5)
-    fake_cluster.unavailable.add((DLQ, 1))
+    cluster.unavailable.add((DLQ, 1))
 
     def fail_again(progress: ChangeProgress) -> None:
         if progress.message == "Sent back 1 of 6.":
-            fake_cluster.unavailable.clear()
-            fake_cluster.put((DLQ, returns_to), b"k0", b"v0", connect_headers("orders", 0, 0, "X", "no"))
+            cluster.unavailable.clear()
+            cluster.append((DLQ, returns_to), b"k0", b"v0", connect_headers("orders", 0, 0, "X", "no"))
 
     outcome = stage.apply(plan, fail_again)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
@@ -344,9 +340,8 @@ def test_dlq_send_back_stops_after_one_record_if_a_dlq_partition_is_unreadable(
 def test_dlq_send_back_stops_after_one_record_if_a_corrupt_batch_appears_in_the_dlq(stage: Stage) -> None:
     def fail_again(progress: ChangeProgress) -> None:
         if progress.message == "Sent back 1 of 6.":
-            stage.fake_cluster.fail(0)
-            stored = stage.fake_cluster.logs[DLQ, 0][-1]
-            stored.data = stored.data[:-2] + b"??"
+            add_dead_letter(stage.cluster, 0)
+            stage.cluster.topics[DLQ][0].damage(-1)
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
@@ -357,17 +352,18 @@ def test_dlq_send_back_stops_after_one_record_if_a_corrupt_batch_appears_in_the_
 
 
 def test_unsendable_dead_letters_are_skipped_and_the_dlq_send_back_plan_explains_why(stage: Stage) -> None:
-    fake_cluster = stage.fake_cluster
-    fake_cluster.fail(6, besides=[("ktui-sent-back", b"1")])
-    fake_cluster.fail(7, besides=[("ktui-sent-back", b"2")])
-    fake_cluster.put((DLQ, 0), b"k", b"no headers")
-    fake_cluster.put((DLQ, 0), b"k", os.urandom(1 << 20), connect_headers("orders", 0, 1, "X", "large"))
-    fake_cluster.put((DLQ, 0), b"k", b"v", connect_headers("gone", 0, 1, "X", "no"))
+    stage.cluster.disable(ApiKey.DESCRIBE_CONFIGS)
+    cluster = stage.cluster
+    add_dead_letter(cluster, 6, besides=[("ktui-sent-back", b"1")])
+    add_dead_letter(cluster, 7, besides=[("ktui-sent-back", b"2")])
+    cluster.append((DLQ, 0), b"k", b"no headers")
+    cluster.append((DLQ, 0), b"k", os.urandom(1 << 20), connect_headers("orders", 0, 1, "X", "large"))
+    cluster.append((DLQ, 0), b"k", b"v", connect_headers("gone", 0, 1, "X", "no"))
     pointer = [
         (f"__dlq.errors.{name}", value)
         for name, value in (("topic", b"orders"), ("partition", b"0"), ("offset", b"99"))
     ]
-    fake_cluster.put((DLQ, 0), None, None, pointer)
+    cluster.append((DLQ, 0), None, None, pointer)
     plan = stage.plan()
     assert [
         warning.removeprefix("1 dead letter cannot be sent: ")
@@ -383,7 +379,7 @@ def test_unsendable_dead_letters_are_skipped_and_the_dlq_send_back_plan_explains
     ]
     stage.apply(plan)
     assert stage.seen == [*ALL, b"v6"]
-    assert [one.headers for one in fake_cluster.read("orders") if one.value == b"v6"] == [
+    assert [one.headers for one in cluster.read("orders") if one.value == b"v6"] == [
         [("ktui-sent-back", b"2")]
     ]
     with pytest.raises(RequestError, match="Nothing can be sent back"):
@@ -394,8 +390,8 @@ def test_dlq_send_back_is_refused_if_the_headers_name_a_protected_or_internal_to
     stage.target = ConnectionConfig(protected_topics=("orders",))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PROTECTED]
     stage.target = ConnectionConfig()
-    stage.fake_cluster.make("__consumer_offsets")
-    stage.fake_cluster.put((DLQ, 0), b"k", b"v", connect_headers("__consumer_offsets", 0, 1, "X", "no"))
+    stage.cluster.put("__consumer_offsets", ((1,),))
+    stage.cluster.append((DLQ, 0), b"k", b"v", connect_headers("__consumer_offsets", 0, 1, "X", "no"))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.INTERNAL]
 
 
@@ -444,12 +440,12 @@ def test_invalid_dlq_send_back_options_are_rejected(given: dict[str, Any]) -> No
 
 
 def test_planning_a_dlq_send_back_does_not_bump_the_producer_epoch(stage: Stage) -> None:
-    """Like Redpanda, the fake raises the epoch for every InitProducerId, even with an invalid timeout."""
+    """Like Redpanda, the simulation raises the epoch for every InitProducerId, even with an invalid timeout."""
     assert "may be duplicated" not in " ".join(stage.plan().warnings)
-    assert stage.fake_cluster.epoch == 0
+    assert stage.cluster.transactions == {}
 
 
 def test_dlq_send_back_succeeds_on_a_server_without_transaction_support(stage: Stage) -> None:
-    del stage.fake_cluster.admin.link.responses[ApiKey.END_TXN]
+    stage.cluster.disable(ApiKey.END_TXN)
     stage.send()
     assert stage.seen == ALL

@@ -12,17 +12,17 @@ import pytest
 from ktui.adapters.changes.dlq.targets import TargetTopic
 from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.dlq.java_partitioner import java
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 KEYS = [b"c%d" % number for number in range(40)]
 
 
 def target(count: int, place: Callable[[bytes], int]) -> TargetTopic:
     """Return a topic whose newest records are in the partitions that `place` chooses."""
-    admin = FakeAdmin()
-    admin.put("orders", ((1,),) * count)
+    cluster = SimulatedCluster()
+    cluster.put("orders", ((1,),) * count)
     newest = [Record("orders", place(key), 0, 0, TimestampType.CREATE, key, b"") for key in KEYS]
-    return TargetTopic(admin.topics["orders"]).with_samples(newest)
+    return TargetTopic(cluster.describe("orders")).with_samples(newest)
 
 
 def partitions(

@@ -1,8 +1,7 @@
-"""A fake cluster with consumer groups to change."""
+"""A simulated cluster with consumer groups to change."""
 
 from __future__ import annotations
 
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -17,9 +16,9 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from tests.adapters.changes.audit_lines import audit_lines
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
+from tests.adapters.changes.scenarios import with_groups
 from tests.adapters.groups.requests.assignments import assignment
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 MEMBER = {
     "member_id": "m", "client_id": "app", "client_host": "/h", "member_assignment": assignment(("orders", (0,))),
@@ -28,16 +27,16 @@ MEMBER = {
 
 class Stage:
     def __init__(self, directory: Path) -> None:
-        self.admin = FakeAdmin()
-        self.groups: InMemoryGroups = with_groups(self.admin)
+        self.cluster = SimulatedCluster()
+        with_groups(self.cluster)
         self.paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
         self.operator = ChangeExecutor(
-            self.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(0.02, 0.005)
+            self.cluster.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(0.02, 0.005)
         )
 
     @property
     def offsets(self) -> dict[tuple[str, int], int]:
-        return self.groups.offsets["billing"]
+        return self.cluster.groups["billing"]
 
     async def plan(self, change: Change) -> ChangePlan:
         return await self.operator.plan(change)
@@ -50,7 +49,8 @@ class Stage:
         return " ".join((await self.plan(change)).warnings)
 
     def set_partitions(self, *rows: Partition) -> None:
-        self.admin.topics["orders"] = replace(self.admin.topics["orders"], partitions=rows)
+        for log, row in zip(self.cluster.put("orders", [row.replicas for row in rows]), rows, strict=True):
+            vars(log).update(leader=row.leader, isr=row.isr, offline=row.offline)
 
     @property
     def audited(self) -> object:

@@ -1,4 +1,4 @@
-"""Creating and deleting ACLs on an in-memory cluster."""
+"""Creating and deleting ACLs on a simulated cluster."""
 
 from __future__ import annotations
 
@@ -17,18 +17,18 @@ from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
-    ConnectionLostError,
     RequestError,
     UnknownOutcomeError,
 )
 from ktui.tui.cli.acls.commands import create
 from ktui.tui.cli.changes.change_command import parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
-from tests.adapters.changes.in_memory_groups import READ
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.adapters.changes.scenarios import READ
 
 WRITE = replace(READ, operation="Write")
 CREATE = OPERATIONS_BY_NAME["create-acls"]
@@ -58,7 +58,7 @@ async def test_create_acls_adds_only_the_acls_that_do_not_exist(stage: Stage) ->
     )
     outcome = await stage.operator.apply(plan, typed="yes")
     assert outcome.message == "Created 1 ACL."
-    assert stage.groups.rules == [READ, WRITE]
+    assert stage.cluster.acls == [READ, WRITE]
     assert "these ACLs already exist" in await stage.refused(CreateAcls((READ, WRITE)))
 
 
@@ -85,6 +85,7 @@ async def test_create_acls_adds_only_the_acls_that_do_not_exist(stage: Stage) ->
 async def test_plan_warns_if_a_new_acl_would_have_no_effect(
     stage: Stage, fields: dict[str, str], warning: str
 ) -> None:
+    stage.cluster.mode = Mode.UNKNOWN  # The release is then unknown too.
     plan = await stage.plan(CreateAcls((replace(WRITE, permission="Deny", **fields),)))
     assert warning in plan.warnings[0]
 
@@ -117,7 +118,7 @@ async def test_plan_warns_about_a_deny_acl_for_all_users(stage: Stage) -> None:
 async def test_acl_deletion_plan_shows_an_undo_command_that_recreates_the_same_acl(
     stage: Stage, rule: AclEntry, options: str
 ) -> None:
-    stage.groups.rules = [rule, replace(rule, principal="User:admin")]
+    stage.cluster.acls = [rule, replace(rule, principal="User:admin")]
     plan = await stage.plan(DeleteAcls((rule,)))
     words = f"--allow-principal User:a --operation {rule.operation} {options}"
     assert plan.undo == f"ktui acl create {words}"
@@ -232,17 +233,17 @@ async def test_acl_delete_with_the_consumer_option_succeeds_if_the_describe_acl_
 ) -> None:
     """Removing the producer role leaves a consumer without Describe, which Read implies."""
     words = "--allow-principal User:alice --consumer --topic orders --group billing"
-    stage.groups.rules = [READ, replace(READ, kind="Group", name="billing")]
+    stage.cluster.acls = [READ, replace(READ, kind="Group", name="billing")]
     plan = await stage.plan(DeleteAcls(acls_from_options(words)))
     assert len(plan.facts) == 2
     assert plan.warnings[0] == "This ACL does not exist: Allow User:alice Describe on Topic orders."
     assert plan.command == f"ktui acl delete {words} --confirm User:alice"
     assert (await stage.operator.apply(plan, typed="User:alice")).message == "Deleted 2 ACLs."
-    assert stage.groups.rules == []
+    assert stage.cluster.acls == []
 
 
 async def test_undo_command_combines_acls_that_differ_only_in_their_operation(stage: Stage) -> None:
-    stage.groups.rules = entries = [
+    stage.cluster.acls = entries = [
         replace(READ, operation=word) for word in ("Read", "Write", "Create", "Delete")
     ]
     plan = await stage.plan(DeleteAcls(tuple(entries)))
@@ -253,13 +254,13 @@ async def test_undo_command_combines_acls_that_differ_only_in_their_operation(st
 
 async def test_trailing_spaces_in_a_principal_are_quoted_and_preserved(stage: Stage) -> None:
     rule = replace(READ, principal="User:trail ")
-    stage.groups.rules = [READ, rule]
+    stage.cluster.acls = [READ, rule]
     plan = await stage.plan(DeleteAcls((rule,)))
     assert plan.facts == ('- Allow "User:trail " Read on Topic orders',)
     assert "--allow-principal 'User:trail '" in plan.undo
     assert plan.kafka_command is None
     await stage.operator.apply(plan, typed="User:trail ")
-    assert stage.groups.rules == [READ]
+    assert stage.cluster.acls == [READ]
     assert audit_lines(stage.paths)[0]["parameters"] == {
         "rules": ['Allow "User:trail " Read on Topic orders']
     }
@@ -270,12 +271,12 @@ async def test_deleting_an_acl_is_confirmed_with_its_principal(stage: Stage) -> 
     assert plan.confirmation.expected == "User:alice"
     outcome = await stage.operator.apply(plan, typed="User:alice")
     assert outcome.message == "Deleted 1 ACL."
-    assert stage.groups.rules == []
+    assert stage.cluster.acls == []
     assert "This ACL does not exist: Allow User:alice" in await stage.refused(DeleteAcls((READ,)))
 
 
 async def test_deleting_acls_of_several_principals_requires_a_confirmation_phrase(stage: Stage) -> None:
-    stage.groups.rules = [READ, DENY_ALL]
+    stage.cluster.acls = [READ, DENY_ALL]
     plan = await stage.plan(DeleteAcls((READ, DENY_ALL)))
     assert plan.confirmation.expected == "delete 2 ACLs"
     assert plan.confirmation.rejection_reason("delete 2 ACLs") is None
@@ -285,10 +286,10 @@ async def test_deleting_acls_of_several_principals_requires_a_confirmation_phras
 
 async def test_acl_deletion_fails_if_someone_else_deleted_the_acl_after_planning(stage: Stage) -> None:
     plan = await stage.plan(DeleteAcls((READ,)))
-    stage.groups.rules = []
+    stage.cluster.acls = []
     with pytest.raises(RequestError, match="This ACL does not exist"):
         await stage.operator.apply(plan, typed="User:alice")
-    assert stage.admin.link.changes == []
+    assert stage.cluster.changes == []
 
 
 EACH = pytest.mark.parametrize(
@@ -302,20 +303,20 @@ EACH = pytest.mark.parametrize(
 async def test_acl_change_reports_a_missing_permission_or_authorizer(
     stage: Stage, change: Change, api: ApiKey
 ) -> None:
-    stage.groups.errors[api] = [31]
+    stage.cluster.reject_next(api, 31)
     with pytest.raises(AuthorizationError, match="needs Alter on Cluster"):
         await stage.do(change)
-    stage.groups.errors[api] = [54]
+    stage.cluster.reject_next(api, 54)
     with pytest.raises(RequestError, match="no authorizer is configured"):
         await stage.do(change)
-    assert stage.groups.rules == [READ]
+    assert stage.cluster.acls == [READ]
 
 
 @EACH
 async def test_acl_change_succeeds_after_a_lost_response_if_the_cluster_applied_the_change(
     stage: Stage, change: Change, api: ApiKey
 ) -> None:
-    stage.groups.breaks[api] = ConnectionLostError("it broke")
+    stage.cluster.disconnects_after.add(api)
     outcome = await stage.do(change)
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
@@ -324,8 +325,8 @@ async def test_acl_change_succeeds_after_a_lost_response_if_the_cluster_applied_
 async def test_acl_change_has_an_unknown_outcome_if_the_response_is_lost_and_the_acls_are_unchanged(
     stage: Stage, change: Change, api: ApiKey
 ) -> None:
-    stage.groups.breaks[api] = ConnectionLostError("it broke")
-    stage.groups.takes_effect = False
+    stage.cluster.disconnects_after.add(api)
+    stage.cluster.takes_effect = False
     with pytest.raises(UnknownOutcomeError, match="unknown whether"):
         await stage.do(change)
 

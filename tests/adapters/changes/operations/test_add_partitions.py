@@ -19,14 +19,13 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
 from tests.tui.builders import kraft, partition, topic
 
 
 @pytest.fixture
-def executor(admin, operator_of):
-    with_orders(admin)
-    InMemoryCluster(admin)
+def executor(cluster, operator_of):
+    with_orders(cluster)
     return operator_of()
 
 
@@ -49,14 +48,14 @@ async def test_assignment_must_cover_exactly_the_new_partitions(executor) -> Non
             await executor.plan(AddPartitions("orders", 5, ((1, 2),) * rows))
 
 
-async def test_validation_adds_nothing(admin, executor) -> None:
+async def test_validation_adds_nothing(cluster, executor) -> None:
     assert not (await executor.validate(AddPartitions("orders", 5))).code
-    assert len(admin.topics["orders"].partitions) == 2
+    assert len(cluster.describe("orders").partitions) == 2
 
 
 @pytest.mark.parametrize("broker", [2, 9])
-async def test_plan_warns_if_a_replica_is_down(admin, executor, broker) -> None:
-    admin.put("orders", ((1, broker),))
+async def test_plan_warns_if_a_replica_is_down(cluster, executor, broker) -> None:
+    cluster.put("orders", ((1, broker),))
     plan = await executor.plan(AddPartitions("orders", 5))
     assert any("brokers that are down" in text for text in plan.warnings) is (broker == 9)
 
@@ -70,14 +69,14 @@ def test_count_must_be_a_positive_int32(count, is_valid) -> None:
 
 @pytest.mark.parametrize(("count", "is_no_op"), [(299, False), (300, True)])
 async def test_only_the_current_count_is_nothing_to_do(stage, count, is_no_op) -> None:
-    stage.admin.put("orders", ((1,),) * 300)
+    stage.cluster.put("orders", ((1,),) * 300)
     with pytest.raises(RequestError) as caught:
         await stage.plan(AddPartitions("orders", count))
     assert isinstance(caught.value, NothingToDoError) is is_no_op
 
 
 async def test_topic_with_mixed_replica_counts_has_no_replication_factor(stage) -> None:
-    stage.admin.put("orders", ((1,), (1, 2)))
+    stage.cluster.put("orders", ((1,), (1, 2)))
     assert (await stage.plan(AddPartitions("orders", 302, ((1,),) * 300))).impact.replication_factor is None
 
 
@@ -88,7 +87,7 @@ async def test_audit_log_has_both_counts_and_the_assignment(stage, assignment, t
 
 
 async def test_validation_reports_a_rejection(stage) -> None:
-    InMemoryCluster(stage.admin).errors[ApiKey.CREATE_PARTITIONS] = (ErrorCode.POLICY_VIOLATION, "Too many")
+    stage.cluster.reject(ApiKey.CREATE_PARTITIONS, ErrorCode.POLICY_VIOLATION, "Too many")
     with pytest.raises(RequestError, match="Too many"):
         await stage.operator.validate(AddPartitions("orders", 3))
 
@@ -97,10 +96,10 @@ async def test_validation_reports_a_rejection(stage) -> None:
     ("count", "doubt"), [(0, "not visible"), (2, "has 2 partitions"), (3, None), (4, None)]
 )
 async def test_lost_request_is_done_once_the_topic_has_enough_partitions(stage, count, doubt) -> None:
-    admin = stage.admin
-    admin.takes_effect = False
-    admin.link.breaks = {ApiKey.CREATE_PARTITIONS}
-    admin.on_change = lambda: admin.put("orders", ((1,),) * count) if count else admin.topics.clear()
+    cluster = stage.cluster
+    cluster.takes_effect = False
+    cluster.disconnects_after = {ApiKey.CREATE_PARTITIONS}
+    cluster.on_change = lambda: cluster.put("orders", ((1,),) * count) if count else cluster.topics.clear()
     with pytest.raises(UnknownOutcomeError, match=doubt) if doubt else nullcontext():
         assert (await stage.do(AddPartitions("orders", 3))).is_done
 
@@ -108,9 +107,9 @@ async def test_lost_request_is_done_once_the_topic_has_enough_partitions(stage, 
 @pytest.mark.parametrize("is_moving", [False, True])
 @pytest.mark.parametrize(("mode", "effect"), [(Mode.KRAFT, "too many"), (Mode.ZOOKEEPER, "refuses")])
 async def test_effect_of_a_reassignment_depends_on_the_controller(stage, mode, effect, is_moving) -> None:
-    stage.admin.mode = mode
+    stage.cluster.mode = mode
     stage.set_partitions(partition(0, (1, 2), (1,)))
-    InMemoryCluster(stage.admin, moving={("orders", 0): ((2,), ())} if is_moving else {})
+    stage.cluster.moving = {("orders", 0): ((2,), ())} if is_moving else {}
     assert (effect in await stage.warnings(AddPartitions("orders", 3))) is is_moving
 
 
@@ -128,12 +127,13 @@ async def test_reassignment_refuses_new_partitions_without_the_override(
 ) -> None:
     stage.set_partitions(partition(0, (1, 2), (1,)))
     moving = {("orders", 0): ((2,), (1,))}
-    cluster = InMemoryCluster(stage.admin, moving={} if starts_late else moving)
+    stage.cluster.moving = {} if starts_late else moving
+    cluster = stage.cluster
     plan = await stage.plan(AddPartitions("orders", 3, ignores_reassignment=is_ignored))
     cluster.moving = moving
     with nullcontext() if is_ignored else pytest.raises(GuardError, match="--ignore-reassignment"):
         await stage.operator.apply(as_reviewed(plan) if starts_late else plan, typed="yes")
-    assert len(stage.admin.topics["orders"].partitions) == (3 if is_ignored else 1)
+    assert len(stage.cluster.describe("orders").partitions) == (3 if is_ignored else 1)
     assert ("--ignore-reassignment" in plan.command) is is_ignored
 
 
@@ -142,9 +142,8 @@ async def test_reassignment_refuses_new_partitions_without_the_override(
 )
 async def test_unknown_reassignment_warns_without_refusing(stage, isr, is_listed, warns) -> None:
     stage.set_partitions(partition(0, (1, 2), isr))
-    InMemoryCluster(stage.admin)
     if not is_listed:
-        del stage.admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
+        stage.cluster.disable(ApiKey.LIST_PARTITION_REASSIGNMENTS)
     plan = await stage.plan(AddPartitions("orders", 3))
     assert ("too many replicas" in str(plan.warnings), plan.refusals) == (warns, ())
 

@@ -29,8 +29,8 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from tests.adapters.changes.audit_lines import Make
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 
 @pytest.mark.parametrize(
@@ -43,22 +43,22 @@ from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_order
     ],
 )
 async def test_plan_has_no_warning_for_longer_retention_or_for_disabling_unclean_elections(
-    admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, value: str
+    cluster: SimulatedCluster, operator_of: Make, owner: ConfigOwner, key: str, value: str
 ) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin)
+    with_orders(cluster)
     assert (await operator_of().plan(AlterConfig(owner, {key: value}))).warnings == ()
 
 
 async def test_cluster_wide_config_plan_does_not_mistake_a_broker_override_for_the_current_value(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     """Broker 1 overrides two configs, only one of which has a cluster-wide default."""
     key = "log.cleaner.threads"
     other = "num.io.threads"
-    fake_cluster = InMemoryCluster(admin, brokers={"": {key: "2"}, "1": {key: "8", other: "9"}})
+    cluster.fill()
+    cluster.broker_configs |= {"": {key: "2"}, "1": {key: "8", other: "9"}}
     everyone = ConfigOwner.all_brokers()
-    values = await read_configs(admin, everyone)
+    values = await read_configs(cluster.admin, everyone)
     assert (values[key].value, values[key].source) == ("2", ConfigSource.BROKER_DEFAULT)
     assert (values[other].value, values[other].source) == (None, ConfigSource.UNKNOWN)
     plan = await operator_of().plan(AlterConfig(everyone, deletes=(key,)))
@@ -69,32 +69,31 @@ async def test_cluster_wide_config_plan_does_not_mistake_a_broker_override_for_t
     plan = await operator_of().plan(AlterConfig(everyone, {other: "4"}))
     assert (plan.facts, plan.undo) == ((f"{other}   no cluster-wide default → 4",), f"reset {other}.")
     assert (await operator_of().apply(plan, typed="yes")).is_done
-    assert fake_cluster.brokers[""] == {key: "2", other: "4"}
+    assert cluster.broker_configs[""] == {key: "2", other: "4"}
 
 
 async def test_error_for_a_rejected_cluster_wide_config_says_that_no_broker_was_changed(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    InMemoryCluster(admin)
+    cluster.fill()
     with pytest.raises(RequestError, match="all brokers were not changed"):
         await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"node.id": "2"}))
 
 
-async def test_cluster_wide_configs_are_read_from_any_responsive_broker(admin: FakeAdmin) -> None:
-    InMemoryCluster(admin)
-    admin.dead = {1, 2}
-    assert "node.id" in await read_configs(admin, ConfigOwner.all_brokers())
-    admin.dead = {1, 2, 3}
+async def test_cluster_wide_configs_are_read_from_any_responsive_broker(cluster: SimulatedCluster) -> None:
+    cluster.fill()
+    cluster.dead = {1, 2}
+    assert "node.id" in await read_configs(cluster.admin, ConfigOwner.all_brokers())
+    cluster.silent_configs = {3}
     with pytest.raises(NoResponseError, match="No broker returned its configs"):
-        await read_configs(admin, ConfigOwner.all_brokers())
+        await read_configs(cluster.admin, ConfigOwner.all_brokers())
 
 
 async def test_config_undo_command_is_unknown_if_the_current_configs_are_unreadable(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin)
-    del admin.link.responses[ApiKey.DESCRIBE_CONFIGS]
+    with_orders(cluster)
+    cluster.disable(ApiKey.DESCRIBE_CONFIGS)
     plan = await operator_of().plan(AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5"}))
     assert plan.undo == "unknown, because the current configs cannot be read."
 
@@ -104,43 +103,44 @@ async def test_config_undo_command_is_unknown_if_the_current_configs_are_unreada
     [("retention.ms", "01000"), ("cleanup.policy", "compact, delete"), ("preallocate", "TRUE")],
 )
 async def test_config_change_succeeds_even_if_the_broker_normalizes_the_value(
-    admin: FakeAdmin, operator_of: Make, key: str, value: str
+    cluster: SimulatedCluster, operator_of: Make, key: str, value: str
 ) -> None:
-    with_orders(admin)
+    with_orders(cluster)
     configs = {"retention.ms": "1000", "cleanup.policy": "compact,delete", "preallocate": "true"}
-    InMemoryCluster(admin, topics={"orders": configs})
-    admin.takes_effect = False
+    cluster.configs |= {"orders": configs}
+    cluster.takes_effect = False
     operator = operator_of()
     change = AlterConfig(ConfigOwner.topic("orders"), {key: value})
     assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
 
 
 async def test_config_change_outcome_is_unknown_after_a_lost_response_if_the_old_value_was_unreadable(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     """The first reads fail, the change is lost, and then the broker reports its unchanged value."""
-    with_orders(admin)
-    cluster = InMemoryCluster(admin, topics={"orders": {"retention.ms": "604800000"}})
-    admin.takes_effect = False
-    admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS, ApiKey.DESCRIBE_CONFIGS}
+    with_orders(cluster)
+    cluster.configs |= {"orders": {"retention.ms": "604800000"}}
+    cluster.takes_effect = False
+    cluster.disconnects_after = {ApiKey.INCREMENTAL_ALTER_CONFIGS, ApiKey.DESCRIBE_CONFIGS}
     operator = operator_of()
     plan = await operator.plan(AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "1000"}))
 
     def recover(progress: ChangeProgress) -> None:
         if progress.stage is ChangeStage.LOST:
-            admin.link.breaks.clear()
+            cluster.disconnects_after.clear()
 
     with pytest.raises(UnknownOutcomeError, match="It is unknown whether orders was changed"):
         await operator.apply(plan, typed="orders", report=recover)
-    assert cluster.topics["orders"] == {"retention.ms": "604800000"}
+    assert cluster.configs["orders"] == {"retention.ms": "604800000"}
 
 
 @pytest.mark.parametrize(("before", "is_known"), [({}, True), ({"sasl.password": "old"}, False)])
 async def test_replacing_an_existing_password_config_has_an_unknown_outcome_after_a_lost_response(
-    admin: FakeAdmin, operator_of: Make, before: dict[str, str], is_known: bool
+    cluster: SimulatedCluster, operator_of: Make, before: dict[str, str], is_known: bool
 ) -> None:
-    InMemoryCluster(admin, brokers={"1": before})
-    admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
+    cluster.fill()
+    cluster.broker_configs |= {"1": before}
+    cluster.disconnects_after = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
     operator = operator_of()
     plan = await operator.plan(AlterConfig(ConfigOwner.broker(1), {"sasl.password": "new"}))
     if is_known:
@@ -160,22 +160,23 @@ async def test_replacing_an_existing_password_config_has_an_unknown_outcome_afte
     ],
 )
 async def test_plan_to_delete_a_retention_override_shows_the_inherited_value(
-    admin: FakeAdmin, operator_of: Make, broker: dict[str, str], shown: str
+    cluster: SimulatedCluster, operator_of: Make, broker: dict[str, str], shown: str
 ) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin, topics={"orders": {"retention.ms": "-1"}}, brokers={"1": broker})
+    with_orders(cluster)
+    cluster.configs |= {"orders": {"retention.ms": "-1"}}
+    cluster.properties["log.retention.ms"] = None
+    cluster.broker_configs["1"] = broker
     plan = await operator_of().plan(AlterConfig(ConfigOwner.topic("orders"), deletes=("retention.ms",)))
     assert plan.facts[0].endswith(f"→ {shown}")
 
 
 @pytest.mark.parametrize(("value", "verbs"), [("1", set()), ("2", {"equals"}), ("3", {"exceeds"})])
 async def test_plan_warns_if_the_resulting_min_isr_equals_or_exceeds_the_replication_factor(
-    admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch, value: str, verbs: set[str]
+    cluster: SimulatedCluster, operator_of: Make, monkeypatch: pytest.MonkeyPatch, value: str, verbs: set[str]
 ) -> None:
     key = "min.insync.replicas"
     orders = ConfigOwner.topic("orders")
-    with_orders(admin)
-    InMemoryCluster(admin)
+    with_orders(cluster)
     synonyms = (ConfigSynonym(key, "9", ConfigSource.TOPIC), ConfigSynonym(key, value, ConfigSource.STATIC))
     config = ConfigValue(key, "9", ConfigSource.TOPIC, False, False, synonyms=synonyms)
     monkeypatch.setattr(
@@ -190,21 +191,22 @@ async def test_plan_warns_if_the_resulting_min_isr_equals_or_exceeds_the_replica
 
 
 async def test_plan_names_the_brokers_that_override_a_cluster_wide_default(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    InMemoryCluster(admin, brokers={"": {"log.retention.ms": "7"}, "2": {"log.retention.ms": "5"}})
+    cluster.fill()
+    cluster.broker_configs |= {"": {"log.retention.ms": "7"}, "2": {"log.retention.ms": "5"}}
     plan = await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"log.retention.ms": "9"}))
     assert [warning.split()[1] for warning in plan.warnings if " overrides " in warning] == ["2"]
 
 
 async def test_plan_names_the_brokers_whose_overrides_could_not_be_checked(
-    admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    cluster = InMemoryCluster(admin, brokers={"2": {"log.retention.ms": "5"}})
-    describe = cluster._described
-    denied = {"resource_name": "3", "error_code": 31}
-    monkeypatch.setattr(
-        cluster, "_described", lambda one: denied if one.resource_name == "3" else describe(one)
+    cluster.fill()
+    cluster.broker_configs |= {"2": {"log.retention.ms": "5"}}
+    denied = {"results": [{"resource_name": "3", "error_code": 31}]}
+    cluster.intercept(
+        ApiKey.DESCRIBE_CONFIGS, lambda one: denied if one.resources[0].resource_name == "3" else None
     )
     plan = await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"log.retention.ms": "9"}))
     assert sum("not checked on broker 3," in warning for warning in plan.warnings) == 1
@@ -278,7 +280,8 @@ async def test_audit_log_records_the_override(stage, ignores_elr) -> None:
     [("topic", "topic orders"), ("group", "group billing"), ("broker", "Cluster"), ("all", "Cluster")],
 )
 async def test_denial_names_the_permission_for_the_resource(stage, kind, resource) -> None:
-    InMemoryCluster(stage.admin).errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (
+    stage.cluster.reject(
+        ApiKey.INCREMENTAL_ALTER_CONFIGS,
         ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
         None,
     )
@@ -293,7 +296,7 @@ async def test_denial_names_the_permission_for_the_resource(stage, kind, resourc
     "code", [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_CONFIG, ErrorCode.POLICY_VIOLATION]
 )
 async def test_validation_blames_the_value_only_if_kafka_does(stage, code) -> None:
-    InMemoryCluster(stage.admin).refusing["orders"] = code
+    stage.cluster.rejected_configs["orders"] = code
     with pytest.raises(RequestError) as caught:
         await stage.operator.validate(HARMLESS["topic"])
     assert ("value is invalid" in str(caught.value)) is (code is ErrorCode.INVALID_CONFIG)
@@ -303,9 +306,9 @@ async def test_validation_blames_the_value_only_if_kafka_does(stage, code) -> No
 async def test_only_the_configs_of_one_broker_are_sent_to_that_broker(stage, kind) -> None:
     plan = await stage.plan(HARMLESS[kind])
     assert (plan.receiver == "broker 2") is (kind == "broker")
-    assert plan.receiver.startswith("broker")
+    assert plan.receiver.startswith(("broker", "any broker"))
     assert ["type is classic" in text for text in plan.warnings] == [True] * (kind == "group")
-    stage.admin.dead = {2}
+    stage.cluster.dead = {2}
     with pytest.raises(ConnectError) if kind == "broker" else nullcontext():
         assert (await stage.operator.apply(plan, typed="yes")).is_done
 
@@ -314,7 +317,7 @@ async def test_only_the_configs_of_one_broker_are_sent_to_that_broker(stage, kin
 async def test_setting_a_config_does_not_download_the_documentation(stage, kind) -> None:
     await stage.plan(HARMLESS[kind])
     assert {
-        sent.include_documentation for api, sent in stage.admin.link.sent if api is ApiKey.DESCRIBE_CONFIGS
+        sent.include_documentation for api, sent in stage.cluster.requests if api is ApiKey.DESCRIBE_CONFIGS
     } == {False}
 
 
@@ -341,12 +344,12 @@ async def test_eligible_leaders_are_at_stake_only_if_the_controller_writes_the_m
         report(MIN_ISR, "10", source)
     change = AlterConfig(owner, {MIN_ISR: str(value)}) if value else AlterConfig(owner, deletes=(MIN_ISR,))
     assert (await stage.plan(change)).change.erases_elr is erases
-    stage.admin.mode = Mode.ZOOKEEPER
+    stage.cluster.mode = Mode.ZOOKEEPER
     assert not (await stage.plan(change)).change.erases_elr
 
 
 async def test_plan_is_outdated_if_another_config_makes_the_change_risky(stage) -> None:
-    configs = InMemoryCluster(stage.admin).topics["orders"]
+    configs = stage.cluster.configs["orders"]
     configs |= {"cleanup.policy": "compact", "retention.bytes": "-1"}
     plan = await stage.plan(AlterConfig(ORDERS, {"retention.ms": "5", "retention.bytes": "5"}))
     configs["cleanup.policy"] = "delete"
@@ -375,7 +378,7 @@ async def test_undo_restores_an_override_and_removes_a_new_one(
 
 @pytest.mark.parametrize("owner", [ORDERS, BROKER])
 async def test_unreadable_configs_do_not_block_a_deletion(stage, owner) -> None:
-    stage.admin.link.breaks = {ApiKey.DESCRIBE_CONFIGS}
+    stage.cluster.disconnects_after = {ApiKey.DESCRIBE_CONFIGS}
     (warning,) = (await stage.plan(AlterConfig(owner, deletes=("a",)))).warnings
     assert "configs are unknown" in warning
 
@@ -400,8 +403,8 @@ async def test_secret_is_new_unless_the_resource_has_its_own(stage, report, owne
 async def test_response_is_proof_only_for_a_secret_that_is_reported_as_set(
     stage, before, key, is_done
 ) -> None:
-    InMemoryCluster(stage.admin, brokers={"2": before})
-    stage.admin.takes_effect = False
+    stage.cluster.broker_configs |= {"2": before}
+    stage.cluster.takes_effect = False
     assert (await stage.do(AlterConfig(BROKER, {key: "new"}))).is_done is is_done
 
 
@@ -443,7 +446,7 @@ async def test_index_of_tiered_storage_inherits_only_the_size_limit(
 
 async def test_override_of_a_topic_concerns_no_other_topic(stage, report) -> None:
     report("unclean.leader.election.enable", "false", "default")
-    executor = ChangeExecutor(stage.admin, ConnectionConfig(protected_topics=("others",)))
+    executor = ChangeExecutor(stage.cluster.admin, ConnectionConfig(protected_topics=("others",)))
     (warning,) = (
         await executor.plan(AlterConfig(ORDERS, {"unclean.leader.election.enable": "true"}))
     ).warnings
@@ -452,11 +455,11 @@ async def test_override_of_a_topic_concerns_no_other_topic(stage, report) -> Non
 
 @pytest.mark.parametrize("owner", [BROKER, ALL])
 async def test_brokers_have_no_replication_factor_to_exceed(stage, owner) -> None:
-    stage.admin.topics.clear()
+    stage.cluster.topics.clear()
     assert "replication factor" not in await stage.warnings(AlterConfig(owner, {MIN_ISR: "2"}))
 
 
 async def test_deleted_default_is_kept_by_the_broker_that_overrides_it(stage) -> None:
-    InMemoryCluster(stage.admin, brokers={"": {"a": "1"}, "3": {"a": "2"}})
+    stage.cluster.broker_configs |= {"": {"a": "1"}, "3": {"a": "2"}}
     (warning,) = (await stage.plan(AlterConfig(ALL, deletes=("a",)))).warnings
     assert warning.endswith("config delete --broker 3 a")

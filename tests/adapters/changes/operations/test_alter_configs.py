@@ -18,8 +18,8 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
-from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import SECOND_ID
 
 NAMES = ("orders", "payments", "refunds")
 OWNERS = tuple(map(ConfigOwner.topic, NAMES))
@@ -27,20 +27,20 @@ DAY = {"retention.ms": "86400000"}
 
 
 @pytest.fixture
-def cluster(admin: FakeAdmin) -> InMemoryCluster:
+def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
     for name in NAMES:
-        admin.put(name, ((1, 2),))
-    return InMemoryCluster(
-        admin, topics={"orders": {"retention.ms": "1000"}, "payments": {"retention.ms": "1000"}}
-    )
+        cluster.put(name, ((1, 2),))
+    cluster.fill()
+    cluster.configs |= {"orders": {"retention.ms": "1000"}, "payments": {"retention.ms": "1000"}}
+    return cluster
 
 
-def retentions(cluster: InMemoryCluster) -> list[str | None]:
-    return [cluster.topics.get(name, {}).get("retention.ms") for name in NAMES]
+def retentions(cluster: SimulatedCluster) -> list[str | None]:
+    return [cluster.configs.get(name, {}).get("retention.ms") for name in NAMES]
 
 
 async def test_bulk_config_change_updates_all_topics_in_one_request(
-    admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     assert plan.facts == (
@@ -61,15 +61,15 @@ async def test_bulk_config_change_updates_all_topics_in_one_request(
         OutcomeState.DONE,
         "Changed 3 topics: retention.ms=1d.",
     )
-    assert len(admin.link.changes) == 1
+    assert len(cluster.changes) == 1
     assert retentions(cluster) == ["86400000"] * 3
 
 
 async def test_bulk_config_change_is_incomplete_if_alter_configs_is_denied_on_one_topic(
-    operator_of: Make, cluster: InMemoryCluster
+    operator_of: Make, cluster: SimulatedCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
-    cluster.refusing = {"payments": 29}
+    cluster.rejected_configs = {"payments": 29}
     outcome = await operator_of().apply(plan, typed="yes")
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.message == "Changed 2 of 3 topics: retention.ms=1d."
@@ -80,10 +80,10 @@ async def test_bulk_config_change_is_incomplete_if_alter_configs_is_denied_on_on
 
 
 async def test_bulk_config_change_fails_if_alter_configs_is_denied_on_every_topic(
-    operator_of: Make, cluster: InMemoryCluster
+    operator_of: Make, cluster: SimulatedCluster
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
-    cluster.refusing = dict.fromkeys(NAMES, 29)
+    cluster.rejected_configs = dict.fromkeys(NAMES, 29)
     with pytest.raises(
         AuthorizationError,
         match=r"^Not authorized: orders was not changed\. .*\. The other topics were not changed either\.$",
@@ -92,48 +92,48 @@ async def test_bulk_config_change_fails_if_alter_configs_is_denied_on_every_topi
 
 
 async def test_bulk_config_change_reports_how_many_topics_changed_after_a_lost_response(
-    admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
-    admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
-    cluster.refusing = {"payments": 29}
+    cluster.disconnects_after = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
+    cluster.rejected_configs = {"payments": 29}
     with pytest.raises(UnknownOutcomeError) as caught:
         await operator_of().apply(plan, typed="yes")
     assert str(caught.value).endswith("Changed 2 of 3 topics: retention.ms=1d.")
     assert "The outcome for payments is unknown" in str(caught.value)
-    cluster.refusing = {}
+    cluster.rejected_configs = {}
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     outcome = await operator_of().apply(plan, typed="yes")
     assert (outcome.is_done, len(outcome.notes)) == (True, 1)
 
 
 async def test_bulk_config_change_is_reported_as_unconfirmed_if_brokers_still_show_the_old_values(
-    admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    admin.takes_effect = False
+    cluster.takes_effect = False
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     outcome = await operator_of().apply(plan, typed="yes")
     assert (outcome.is_done, outcome.notes) == (False, ())
     assert outcome.message.startswith("The change to orders, ")
-    admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
+    cluster.disconnects_after = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
     with pytest.raises(UnknownOutcomeError, match="The outcome for orders, ") as caught:
         await operator_of().apply(plan, typed="yes")
     assert "Changed" not in str(caught.value)
 
 
 async def test_bulk_config_validation_fails_if_the_broker_returns_request_timed_out(
-    operator_of: Make, cluster: InMemoryCluster
+    operator_of: Make, cluster: SimulatedCluster
 ) -> None:
-    cluster.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (7, None)
+    cluster.reject(ApiKey.INCREMENTAL_ALTER_CONFIGS, 7)
     with pytest.raises(RequestError, match="orders was not changed: the request timed out on the cluster"):
         await operator_of().validate(build_config_change(OWNERS, DAY))
 
 
 async def test_no_topic_is_changed_if_one_was_recreated_after_planning(
-    admin: FakeAdmin, operator_of: Make, cluster: InMemoryCluster
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
-    admin.put("refunds", ((1, 2),), topic_id=SECOND_ID)
+    cluster.put("refunds", ((1, 2),), topic_id=SECOND_ID)
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await operator_of().apply(plan, typed="yes")
     assert retentions(cluster) == ["1000", "1000", None]
@@ -144,7 +144,7 @@ def test_config_change_for_a_single_topic_is_not_built_as_a_bulk_change() -> Non
 
 
 async def test_bulk_config_change_requires_identical_values_and_several_topics(
-    operator_of: Make, cluster: InMemoryCluster
+    operator_of: Make, cluster: SimulatedCluster
 ) -> None:
     orders, payments, _ = (AlterConfig(owner, DAY) for owner in OWNERS)
     for invalid in (
@@ -175,7 +175,7 @@ def test_bulk_change_needs_one_value_for_some_topics(values) -> None:
     [("a", False, False), ("a", True, False), ("__remote_log_metadata", False, True)],
 )
 async def test_one_special_topic_guards_the_whole_change(stage, name, is_internal, is_index) -> None:
-    stage.admin.put(name, ((1,),) * 3, is_internal=is_internal)
+    stage.cluster.put(name, ((1,),) * 3, is_internal=is_internal)
     plan = await stage.plan(build_config_change([OWNERS[0], ConfigOwner.topic(name)], {"retention.ms": "5"}))
     assert [each.guard for each in plan.refusals] == [GuardName.INTERNAL] * is_internal
     assert ("every tiered topic" in str(plan.harms), plan.impact.partitions) == (is_index, 5)

@@ -21,8 +21,8 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError
 from ktui.adapters.placement.model import BrokerUsage, Move, PlacementPlan
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.uneven_cluster import UnevenCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.patience import patient
 from tests.tui.builders import kraft
 
@@ -75,7 +75,7 @@ async def test_partition_rebalance_is_refused_if_a_partition_was_reassigned_afte
     cluster = UnevenCluster()
     plan = await cluster.executor().plan(BalanceDisks())
     assert isinstance(plan.change, BalanceDisks)
-    cluster.edit(plan.change.moves[0].partition, replicas=(4,), isr=(4,), leader=4)
+    cluster.edit(*plan.change.moves[0].partition, replicas=(4,), isr=(4,), leader=4)
     with pytest.raises((GuardError, RequestError), match="since the plan"):
         await cluster.executor().apply(plan, typed="yes")
     assert (cluster.started, cluster.journal()) == ([], None)
@@ -102,16 +102,16 @@ async def test_rebalance_plan_without_reassignments_cannot_be_applied() -> None:
 
 
 async def test_rebalance_plan_checks_the_permissions_on_2000_topics_in_one_request(
-    admin: FakeAdmin, operator_of: Callable[..., Any]
+    cluster: SimulatedCluster, operator_of: Callable[..., Any]
 ) -> None:
     def metadata(request: Any) -> Mapping[str, Any]:
         describe = 1 << 8
         topics = [{"name": one.name, "topic_authorized_operations": describe} for one in request.topics]
-        return {"brokers": [{"node_id": 1, "host": "h", "port": 1}], "topics": topics}
+        return {**cluster.serve(request), "topics": topics}
 
-    admin.link.set_handler(ApiKey.METADATA, metadata)
+    cluster.intercept(ApiKey.METADATA, metadata)
     plan = await operator_of().plan(BalanceDisks(placement=MANY))
-    assert len(admin.link.sent) == 1
+    assert sum(api is ApiKey.METADATA and bool(request.topics) for api, request in cluster.requests) == 1
     (refusal,) = plan.refusals
     assert refusal.message.endswith(
         f"{AclOperation.ALTER_CONFIGS} on topic topic-0, and 1,999 more permissions."

@@ -14,9 +14,9 @@ from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import NoResponseError, UnknownOutcomeError
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from ktui.adapters.common.errors import ConnectionLostError, NoResponseError, UnknownOutcomeError
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import partition
 
@@ -26,10 +26,11 @@ API = ApiKey.ALTER_PARTITION_REASSIGNMENTS
 
 
 @pytest.fixture(autouse=True)
-def cluster(stage: Stage) -> InMemoryCluster:
+def cluster(stage: Stage) -> SimulatedCluster:
     """Move eight partitions from brokers 1 and 2 to brokers 2 and 3."""
-    stage.admin.put("orders", ((1, 2),) * 8)
-    return InMemoryCluster(stage.admin, moving={("orders", index): ((3,), (1,)) for index in range(8)})
+    stage.cluster.put("orders", ((1, 2),) * 8)
+    stage.cluster.moving = {("orders", index): ((3,), (1,)) for index in range(8)}
+    return stage.cluster
 
 
 async def test_plan_covers_only_the_partitions_that_are_moving(stage: Stage, cluster) -> None:
@@ -60,14 +61,14 @@ async def test_plan_warns_if_a_new_replica_stands_in_for_an_original_one(
 async def test_plan_warns_if_the_preferred_leader_may_change(
     stage: Stage, cluster, original, adding, removing, warns
 ) -> None:
-    stage.admin.put("orders", (original,))
+    stage.cluster.put("orders", (original,))
     cluster.moving = {("orders", 0): (adding, removing)}
     assert ("replica order" in await stage.warnings(FIRST)) == warns
 
 
 async def test_plan_names_only_the_throttled_brokers_that_take_part(stage: Stage, cluster) -> None:
-    stage.admin.brokers[4] = "four:9092"
-    cluster.brokers = {broker: {"leader.replication.throttled.rate": "1000"} for broker in "34"}
+    stage.cluster.brokers.add(4)
+    cluster.broker_configs = {broker: {"leader.replication.throttled.rate": "1000"} for broker in "34"}
     assert "Broker 3 is throttled" in await stage.warnings(FIRST)
 
 
@@ -81,7 +82,7 @@ async def test_outcome_separates_cancelled_completed_and_rejected_partitions(
         rows = [{"partition_index": index, "error_code": each} for index, each in enumerate(codes)]
         return {"responses": [{"name": "orders", "partitions": rows}]}
 
-    stage.admin.link.set_handler(API, respond)
+    stage.cluster.intercept(API, respond)
     outcome = await stage.do(ALL)
     assert outcome.state is OutcomeState.INCOMPLETE
     assert " 5 partitions" in outcome.message
@@ -93,14 +94,19 @@ async def test_outcome_separates_cancelled_completed_and_rejected_partitions(
     ("replicas", "start"), [((1, 2), "Cancelled"), ((2, 3), "Nothing"), ((2,), None), ((1, 2, 3), None)]
 )
 async def test_replicas_decide_the_outcome_after_a_lost_response(stage: Stage, replicas, start) -> None:
-    stage.admin.link.breaks = {API}
-    stage.admin.on_change = lambda: stage.admin.put("orders", (replicas,) * 8)
+
+    def end_on_these_replicas(request) -> None:
+        stage.cluster.serve(request)
+        stage.cluster.put("orders", (replicas,) * 8)
+        raise ConnectionLostError("broker 2 closed the connection")
+
+    stage.cluster.intercept(API, end_on_these_replicas)
     with nullcontext() if start else pytest.raises(UnknownOutcomeError):
         assert (await stage.do(FIRST)).message.startswith(start)
 
 
 async def test_accepted_cancellation_is_incomplete_while_the_partition_still_moves(stage: Stage) -> None:
-    stage.admin.takes_effect = False
+    stage.cluster.takes_effect = False
     outcome = await stage.do(FIRST)
     assert (outcome.is_done, "still reassigning 1 partition" in outcome.message) == (False, True)
 
@@ -109,11 +115,11 @@ def test_lost_response_waits_for_the_metadata_to_show_the_original_replicas(
     stage: Stage, monkeypatch
 ) -> None:
     def lag() -> None:
-        stage.admin.put("orders", ((1, 2, 3),) * 8)
-        asyncio.get_running_loop().call_later(0.01, stage.admin.put, "orders", ((1, 2),) * 8)
+        stage.cluster.put("orders", ((1, 2, 3),) * 8)
+        asyncio.get_running_loop().call_later(0.01, stage.cluster.put, "orders", ((1, 2),) * 8)
 
-    stage.admin.link.breaks = {API}
-    stage.admin.on_change = lag
+    stage.cluster.disconnects_after = {API}
+    stage.cluster.on_change = lag
     assert run_virtual(stage.do(FIRST), monkeypatch).is_done
 
 
@@ -125,25 +131,26 @@ async def test_command_repeats_the_override(stage: Stage, allows_unclean) -> Non
 
 async def test_controller_times_out_before_the_client(stage: Stage) -> None:
     await stage.do(FIRST)
-    ((_, request),) = stage.admin.link.changes
+    ((_, request),) = stage.cluster.changes
     assert request.timeout.total_seconds() == pytest.approx(0.6 * ConnectionConfig().timeout_s)
 
 
 async def test_cancellation_is_incomplete_if_reassignments_cannot_be_listed(stage: Stage) -> None:
     silent = Mock(side_effect=NoResponseError("timed out"))
-    stage.admin.on_change = lambda: stage.admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    stage.cluster.on_change = lambda: stage.cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     outcome = await stage.do(FIRST)
     assert (outcome.is_done, "cannot be listed" in outcome.message) == (False, True)
 
 
 def test_cancellation_waits_until_the_partition_stops_moving(stage: Stage, cluster, monkeypatch) -> None:
-    stage.admin.takes_effect = False
-    stage.admin.on_change = lambda: asyncio.get_running_loop().call_later(0.01, cluster.moving.clear)
+    stage.cluster.takes_effect = False
+    stage.cluster.on_change = lambda: asyncio.get_running_loop().call_later(0.01, cluster.moving.clear)
     assert run_virtual(stage.do(FIRST), monkeypatch).is_done
 
 
 async def test_rejection_of_many_partitions_is_a_refusal(stage) -> None:
-    stage.admin.put("orders", ((1, 2),) * 300)
+    stage.cluster.put("orders", ((1, 2),) * 300)
     moving = {("orders", index): ((3,), (1,)) for index in range(300)}
-    InMemoryCluster(stage.admin, moving=moving, errors={API: (ErrorCode.POLICY_VIOLATION, "Not today")})
+    stage.cluster.moving = moving
+    stage.cluster.reject(API, ErrorCode.POLICY_VIOLATION, "Not today")
     assert "Not today" in await stage.refused(CancelReassignment({"orders": tuple(range(300))}))

@@ -16,44 +16,45 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.tui.cli.exits import ExitCode, exit_code_for
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
 from tests.adapters.cluster.clusters import broker
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 CLEAR = ClearThrottle(("orders", "others"))
 
 
 @pytest.fixture
-def cluster(admin: FakeAdmin) -> InMemoryCluster:
-    with_orders(admin)
-    return InMemoryCluster(admin, topics={"orders": {}, "others": {}})
+def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
+    with_orders(cluster)
+    cluster.configs |= {"orders": {}, "others": {}}
+    return cluster
 
 
 @pytest.fixture
-def operator(operator_of: Callable[..., ChangeExecutor], cluster: InMemoryCluster) -> ChangeExecutor:
+def operator(operator_of: Callable[..., ChangeExecutor], cluster: SimulatedCluster) -> ChangeExecutor:
     return operator_of()
 
 
 async def test_throttle_is_cleared_even_if_the_throttle_rate_is_unknown(
-    operator: ChangeExecutor, cluster: InMemoryCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    cluster.brokers = {"1": {LEADER_RATE: "777"}}
+    cluster.broker_configs = {"1": {LEADER_RATE: "777"}}
     cluster.sensitive_configs = {LEADER_RATE}
     plan = await operator.plan(CLEAR)
     assert plan.facts == ("broker 1   unknown rate → none",)
     assert (await operator.apply(plan, typed="yes")).is_done
-    assert cluster.brokers == {"1": {}}
+    assert cluster.broker_configs == {"1": {}}
 
 
 async def test_clear_throttle_warns_that_a_down_broker_may_still_be_throttled(
-    operator: ChangeExecutor, cluster: InMemoryCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     operator.snapshot = lambda: ClusterSnapshot(brokers=tuple(map(broker, (1, 2, 3, 9))))
     down = "Broker 9 is down and may still be throttled."
     with pytest.raises(NoResponseError, match=down) as caught:
         await operator.plan(CLEAR)
     assert exit_code_for(caught.value) == ExitCode.NO_CONNECTION
-    cluster.brokers = {"1": {LEADER_RATE: "777"}}
+    cluster.broker_configs = {"1": {LEADER_RATE: "777"}}
     plan = await operator.plan(CLEAR)
     assert down in plan.facts
     outcome = await operator.apply(plan, typed="yes")
@@ -62,12 +63,12 @@ async def test_clear_throttle_warns_that_a_down_broker_may_still_be_throttled(
 
 
 async def test_clear_throttle_names_the_required_permissions_if_describe_configs_is_denied(
-    operator: ChangeExecutor, cluster: InMemoryCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     def refuse(request: object) -> Mapping[str, object]:
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
 
-    admin.link.set_handler(ApiKey.DESCRIBE_CONFIGS, refuse)
+    cluster.intercept(ApiKey.DESCRIBE_CONFIGS, refuse)
     with pytest.raises(
         AuthorizationError, match="To remove a throttle, you need AlterConfigs on Cluster and"
     ):
@@ -75,9 +76,9 @@ async def test_clear_throttle_names_the_required_permissions_if_describe_configs
 
 
 async def test_malformed_throttled_replicas_list_is_reported_and_removed(
-    operator: ChangeExecutor, cluster: InMemoryCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    cluster.topics = {"orders": {LEADER_REPLICAS: ",0:1"}, "others": {LEADER_REPLICAS: "*"}}
+    cluster.configs = {"orders": {LEADER_REPLICAS: ",0:1"}, "others": {LEADER_REPLICAS: "*"}}
     plan = await operator.plan(CLEAR)
     (fact,) = plan.facts
     assert fact.startswith(
@@ -85,4 +86,4 @@ async def test_malformed_throttled_replicas_list_is_reported_and_removed(
         "from starting"
     )
     await operator.apply(plan, typed="yes")
-    assert cluster.topics == {"orders": {}, "others": {LEADER_REPLICAS: "*"}}
+    assert cluster.configs == {"orders": {}, "others": {LEADER_REPLICAS: "*"}}

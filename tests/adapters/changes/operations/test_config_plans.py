@@ -12,27 +12,29 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, NoResponseError
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 
 @pytest.fixture
-def cluster(admin) -> InMemoryCluster:
-    with_orders(admin)
-    return InMemoryCluster(admin, {"orders": {}, "others": {}})
+def cluster(cluster) -> SimulatedCluster:
+    with_orders(cluster)
+    cluster.configs |= {"orders": {}, "others": {}}
+    return cluster
 
 
 @pytest.mark.parametrize("names", [["orders"], ["orders", "others"]])
 async def test_validation_changes_nothing(cluster, operator_of, names) -> None:
     change = build_config_change([*map(ConfigOwner.topic, names)], {"retention.ms": "5"})
     assert not (await operator_of().validate(change)).code
-    assert cluster.topics == {"orders": {}, "others": {}}
+    assert cluster.configs == {"orders": {}, "others": {}}
 
 
 async def test_override_of_a_down_broker_is_removed_through_the_active_controller(
     cluster, operator_of
 ) -> None:
-    cluster.brokers["9"] = {"log.retention.ms": "5"}
-    cluster.admin.dead.add(9)
+    cluster.broker_configs["9"] = {"log.retention.ms": "5"}
+    cluster.dead.add(9)
     change = AlterConfig(ConfigOwner.broker(9), deletes=("log.retention.ms",))
 
     async def apply(*controllers: Address):
@@ -41,10 +43,10 @@ async def test_override_of_a_down_broker_is_removed_through_the_active_controlle
 
     with pytest.raises(ConfigError, match="--bootstrap-controller"):
         await apply()
-    cluster.admin.dead.add(dead := Address("dead", 9093))
-    cluster.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (ErrorCode.NOT_CONTROLLER, None)
+    cluster.dead.add(dead := Address("dead", 9093))
+    cluster.reject(ApiKey.INCREMENTAL_ALTER_CONFIGS, ErrorCode.NOT_CONTROLLER)
     with pytest.raises(NoResponseError, match="not the active controller"):
         await apply(dead, Address("standby", 9093))
-    cluster.errors.clear()
+    cluster.restore()
     assert (await apply(dead, Address("active", 9093))).is_done
-    assert cluster.brokers["9"] == {}
+    assert cluster.broker_configs["9"] == {}

@@ -26,8 +26,8 @@ from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connectors.configuration import InvalidConnectorConfigError
 from ktui.adapters.connectors.offsets import parse_offsets, read_offsets
 from ktui.adapters.connectors.worker import ConnectWorker
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import KIND, StubWorker
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 Make = Callable[[Callable[[ConnectWorker, str], ConnectorChange]], Awaitable[str]]
 NEW = {"connector.class": Secret(KIND), "db.password": Secret("hunter2"), "pin": Secret("hunter3")}
@@ -44,7 +44,9 @@ def stub() -> Iterator[StubWorker]:
 @pytest.fixture
 def operator(tmp_path: Path) -> ChangeExecutor:
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return ChangeExecutor(FakeAdmin(), ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
+    return ChangeExecutor(
+        SimulatedCluster().admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01)
+    )
 
 
 @pytest.fixture

@@ -21,9 +21,9 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connectors.worker import ConnectWorker
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.pauses import record_pauses
 from tests.adapters.connectors.stub_worker import StubWorker
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 Make = Callable[[Callable[[ConnectWorker, str], ConnectorChange]], Awaitable[ChangeOutcome]]
 KINDS = [RestartConnector, PauseConnector, ResumeConnector, StopConnector, DeleteConnector]
@@ -38,9 +38,9 @@ def stub() -> Iterator[StubWorker]:
 
 @pytest.fixture
 def apply_change(stub: StubWorker, tmp_path: Path) -> Make:
-    admin = FakeAdmin()
+    cluster = SimulatedCluster()
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
+    operator = ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
 
     async def change(kind: Callable[[ConnectWorker, str], ConnectorChange]) -> ChangeOutcome:
         worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=0.3)

@@ -8,14 +8,14 @@ import pytest
 
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.registry import operation_for
-from tests.adapters.changes.in_memory_groups import READ
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.adapters.changes.scenarios import READ
 
 
 @pytest.mark.parametrize("permission", ["Allow", "Deny"])
 async def test_only_deleting_a_deny_acl_can_grant_access(stage: Stage, permission) -> None:
-    stage.groups.rules = [replace(READ, permission=permission)]
-    assert ("restores any access" in await stage.warnings(DeleteAcls(tuple(stage.groups.rules)))) == (
+    stage.cluster.acls = [replace(READ, permission=permission)]
+    assert ("restores any access" in await stage.warnings(DeleteAcls(tuple(stage.cluster.acls)))) == (
         permission == "Deny"
     )
 

@@ -21,7 +21,7 @@ DELETE = DeleteGroupOffsets("billing", ("orders",))
     [("classic", "consumer", "OffsetDelete"), ("share", "share", "DeleteShareGroupOffsets")],
 )
 async def test_plan_follows_the_group_type(stage: Stage, kind, script, api) -> None:
-    stage.groups.types["billing"] = kind
+    stage.cluster.group_types["billing"] = kind
     plan = await stage.plan(DELETE)
     assert plan.kafka_command.startswith(f"kafka-{script}-groups.sh")
     assert plan.request.startswith(api)
@@ -47,7 +47,7 @@ async def test_planned_deletion_is_a_value_without_the_state_of_the_group(stage)
 
 async def test_rejection_of_every_partition_names_the_consumed_topic(stage) -> None:
     stage.offsets.update({("orders", index): 7 for index in range(300)})
-    stage.groups.errors[ApiKey.OFFSET_DELETE] = [ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC]
+    stage.cluster.reject_next(ApiKey.OFFSET_DELETE, ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC)
     assert "consuming orders." in await stage.refused(DELETE)
 
 
@@ -55,6 +55,6 @@ async def test_partitions_can_be_chosen_and_what_has_no_offset_is_named(stage: S
     plan = await stage.plan(DeleteGroupOffsets("billing", ("orders:1,9", "others")))
     assert plan.change.offsets == (("orders", 1, 4),)
     assert "billing has no offsets to delete for others, orders:9." in plan.warnings
-    stage.groups.types["billing"] = "share"
+    stage.cluster.group_types["billing"] = "share"
     with pytest.raises(ConfigError, match="only for whole topics"):
         await stage.plan(DeleteGroupOffsets("billing", ("orders:1",)))

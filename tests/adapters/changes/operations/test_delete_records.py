@@ -17,16 +17,15 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.doubt import Doubt, Verdict
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.time_lookup.lookup import TimeLookup
 from ktui.adapters.client.types import OffsetAndTimestamp
 from ktui.adapters.common.errors import NoResponseError, NothingToDoError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
-from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
-from tests.adapters.changes.in_memory_groups import with_groups
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.adapters.changes.scenarios import with_groups
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import SECOND_ID
 from tests.support.patience import PATIENCE_S
 from tests.tui.builders import partition
 
@@ -40,68 +39,68 @@ from tests.tui.builders import partition
     ],
 )
 async def test_delete_records_plan_lists_the_groups_that_lose_unread_records(
-    admin: FakeAdmin, operator_of: Make, change: DeleteRecords, losses: list[tuple[str, str]]
+    cluster: SimulatedCluster, operator_of: Make, change: DeleteRecords, losses: list[tuple[str, str]]
 ) -> None:
-    with_groups(admin).offsets["audit"] = {("orders", 0): 0, ("orders", 1): 9}
-    InMemoryCluster(admin, first=2)
+    with_groups(cluster).groups["audit"] = {("orders", 0): 0, ("orders", 1): 9}
+    cluster.fill(first=2)
     plan = await operator_of().plan(change)
     assert re.findall(r"(\w+) \(up to (\d+)", " ".join(plan.warnings)) == losses
 
 
 async def test_delete_records_plan_warns_that_affected_groups_are_unknown_if_list_groups_fails(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    with_groups(admin)
-    del admin.link.responses[ApiKey.LIST_GROUPS]
+    with_groups(cluster)
+    cluster.disable(ApiKey.LIST_GROUPS)
     plan = await operator_of().plan(DeleteRecords("orders", 6))
     assert "Cannot determine which groups" in plan.warnings[-1]
 
 
 @pytest.mark.parametrize("change", [DeleteRecords("orders", 6), DeleteTopic("orders")])
 @pytest.mark.parametrize("may_describe_cluster", [True, False])
-async def test_deletion_plan_warns_if_acls_may_hide_groups(admin, operator_of, change, may_describe_cluster):
+async def test_deletion_plan_warns_if_acls_may_hide_groups(
+    cluster, operator_of, change, may_describe_cluster
+):
     operations = may_describe_cluster << 8  # the code of Describe
-    with_groups(admin)
-    admin.link.responses[ApiKey.DESCRIBE_CLUSTER] = lambda _: {"cluster_authorized_operations": operations}
+    with_groups(cluster)
+    cluster.intercept(ApiKey.DESCRIBE_CLUSTER, lambda _: {"cluster_authorized_operations": operations})
     plan = await operator_of().plan(change)
     assert any("ACLs may hide" in text for text in plan.warnings) is not may_describe_cluster
 
 
 async def test_record_deletion_plan_warns_that_groups_were_not_checked_if_the_coordinator_moves(
-    admin, operator_of
+    cluster, operator_of
 ):
-    groups = with_groups(admin)
-    admin.brokers = {1: "one:9092"}
-    fetch = admin.link.responses[ApiKey.OFFSET_FETCH]
+    with_groups(cluster)
+    cluster.brokers = {1}
+    fetch = cluster.serve
 
     def respond_and_move(request):
         response = fetch(request)
-        groups.fetch_errors["billing"] = ErrorCode.NOT_COORDINATOR
+        cluster.offset_fetch_errors["billing"] = ErrorCode.NOT_COORDINATOR
         return response
 
-    admin.link.responses[ApiKey.OFFSET_FETCH] = respond_and_move
+    cluster.intercept(ApiKey.OFFSET_FETCH, respond_and_move)
     plan = await operator_of().plan(DeleteRecords("orders", 6))
     assert "groups could not be checked" in " ".join(plan.warnings)
 
 
 async def test_record_deletion_by_time_is_refused_if_the_log_was_truncated_after_planning(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    with_groups(admin)
-    cluster = InMemoryCluster(admin)
+    with_groups(cluster)
     executor = operator_of()
     plan = await executor.plan(DeleteRecords("orders", time_ms=8))
-    cluster.end = 3
+    cluster.fill(end=3)
     with pytest.raises(RequestError, match="truncated"):
         await executor.apply(plan, typed="orders")
-    assert not cluster.cut
+    assert [log.log_start for log in cluster.topics["orders"]] == [0, 0]
 
 
 async def test_plan_to_delete_records_by_time_warns_that_out_of_order_older_records_may_remain(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    with_groups(admin)
-    InMemoryCluster(admin)
+    with_groups(cluster)
     plan = await operator_of().plan(DeleteRecords("orders", time_ms=8))
     assert any("older records follow" in warning for warning in plan.warnings)
     with pytest.raises(NothingToDoError, match="older records follow"):
@@ -109,8 +108,11 @@ async def test_plan_to_delete_records_by_time_warns_that_out_of_order_older_reco
 
 
 async def test_plan_counts_the_offsets_between_each_log_start_and_the_cutoff(stage: Stage) -> None:
-    stage.admin.put("orders", ((0,), (1,), (2,)))
-    InMemoryCluster(stage.admin, cut={0: 303, 1: 1_000, 2: 1_500}, end=2_000)
+    stage.cluster.brokers.add(0)
+    stage.cluster.put("orders", ((0,), (1,), (2,)))
+    stage.cluster.fill(end=2_000)
+    for index, first in enumerate((303, 1_000, 1_500)):
+        stage.cluster.edit("orders", index, log_start=first)
     plan = await stage.plan(DeleteRecords("orders", 1_000))
     assert plan.request.endswith(" 697 offsets in 1 partition")
     assert plan.facts == (
@@ -124,7 +126,8 @@ async def test_plan_counts_the_offsets_between_each_log_start_and_the_cutoff(sta
 
 @pytest.mark.parametrize(("cutoff", "is_emptied"), [(999, False), (1_000, True)])
 async def test_plan_warns_only_about_partitions_that_it_empties(stage: Stage, cutoff, is_emptied) -> None:
-    InMemoryCluster(stage.admin, cut={1: 1_000}, end=1_000)
+    stage.cluster.fill(end=1_000)
+    stage.cluster.edit("orders", 1, log_start=1_000)
     warnings = await stage.warnings(DeleteRecords("orders", cutoff))
     assert re.findall(r"(\d) partitions? will be left empty", warnings) == ["1"] * is_emptied
     assert (
@@ -133,29 +136,30 @@ async def test_plan_warns_only_about_partitions_that_it_empties(stage: Stage, cu
 
 
 async def test_empty_topic_has_no_records_before_any_time(stage: Stage) -> None:
-    InMemoryCluster(stage.admin, first=1_000, end=1_000)
+    stage.cluster.fill(first=1_000, end=1_000)
     assert "has no records before 1970" in await stage.refused(DeleteRecords("orders", time_ms=5))
 
 
 @pytest.mark.parametrize(("count", "rest"), [(200, ()), (201, ("and 1 more",)), (450, ("and 250 more",))])
 async def test_long_plan_counts_the_partitions_that_it_omits(stage: Stage, count, rest) -> None:
-    stage.admin.put("orders", ((1,),) * count)
+    stage.cluster.put("orders", ((1,),) * count)
     assert (await stage.plan(DeleteRecords("orders", 5))).facts[200:] == rest
 
 
 async def test_deletion_by_time_keeps_its_planned_cutoff_if_older_records_arrive(stage: Stage) -> None:
-    cluster = InMemoryCluster(stage.admin, end=500)
+    stage.cluster.fill(end=500)
+    cluster = stage.cluster
     for plan in [await stage.plan(DeleteRecords("orders", time_ms=900))] * 2:
         await stage.operator.apply(plan, typed="orders")
-        assert cluster.cut == {0: 500, 1: 500}
-        cluster.end = 600
+        assert [log.log_start for log in cluster.topics["orders"]] == [500, 500]
+        cluster.fill(end=600)
 
 
 def respond_with(stage: Stage, *codes: int) -> None:
     """Give the topic a partition for each code, which DeleteRecords returns without deleting anything."""
-    stage.admin.put("orders", ((1,),) * len(codes))
+    stage.cluster.put("orders", ((1,),) * len(codes))
     rows = [{"partition_index": index, "error_code": code} for index, code in enumerate(codes)]
-    stage.admin.link.set_handler(
+    stage.cluster.intercept(
         ApiKey.DELETE_RECORDS, lambda _: {"topics": [{"name": "orders", "partitions": rows}]}
     )
 
@@ -172,10 +176,11 @@ async def test_rejection_by_one_partition_leaves_the_deletion_incomplete(stage: 
 async def test_timed_out_deletion_is_done_only_if_the_log_start_reached_the_cutoff(
     stage: Stage, start, is_done
 ) -> None:
-    cluster = InMemoryCluster(stage.admin, end=900)
+    stage.cluster.fill(end=900)
+    cluster = stage.cluster
     respond_with(stage, *[ErrorCode.REQUEST_TIMED_OUT] * 12)
     plan = await stage.plan(DeleteRecords("orders", 500))
-    cluster.first = start
+    cluster.expire(start)
     with nullcontext() if is_done else pytest.raises(UnknownOutcomeError, match=r"partitions 0, 1, .* 9\.$"):
         assert (await stage.operator.apply(plan, typed="orders")).is_done
 
@@ -184,11 +189,9 @@ async def test_timed_out_deletion_is_done_only_if_the_log_start_reached_the_cuto
 async def test_unconfirmed_leader_proves_a_deletion_only_if_it_is_the_only_replica(
     stage: Stage, replicas, is_done
 ) -> None:
-    stage.set_partitions(partition(0, replicas, leader=1))
-    stage.admin.topics["orders"] = replace(
-        stage.admin.topics["orders"], doubt=Doubt(Verdict.UNCONFIRMED, "alone")
-    )
-    stage.admin.link.breaks = {ApiKey.DELETE_RECORDS}
+    stage.cluster.put("orders", (replicas,), leaders=(1,))
+    stage.cluster.on_change = lambda: stage.cluster.dead.update((2, 3))
+    stage.cluster.disconnects_after = {ApiKey.DELETE_RECORDS}
     with nullcontext() if is_done else pytest.raises(UnknownOutcomeError):
         assert (await stage.do(DeleteRecords("orders", 5))).is_done
 
@@ -209,26 +212,26 @@ async def test_nothing_is_sent_to_a_topic_that_is_recreated_after_the_last_check
 ) -> None:
     def recreate(progress: ChangeProgress) -> None:
         if progress.stage is ChangeStage.SENT:
-            stage.admin.put("orders", ((1,), (2,)), topic_id=topic_id)
+            stage.cluster.put("orders", ((1,), (2,)), topic_id=topic_id)
 
     with pytest.raises(NoResponseError, match=r"^orders was not changed\. Partition 0"):
         await stage.operator.apply(
             await stage.plan(DeleteRecords("orders", 5)), typed="orders", report=recreate
         )
-    assert stage.admin.link.changes == []
+    assert stage.cluster.changes == []
 
 
 @pytest.mark.parametrize("code", [0, ErrorCode.POLICY_VIOLATION])
 async def test_only_a_successful_retry_settles_a_request_that_timed_out(stage: Stage, code) -> None:
-    def respond(request):
+    def respond(_):
         respond_with(stage, code)
-        return time_out(request)
+        timed_out = {"partition_index": 0, "error_code": ErrorCode.REQUEST_TIMED_OUT}
+        return {"topics": [{"name": "orders", "partitions": [timed_out]}]}
 
     respond_with(stage, ErrorCode.REQUEST_TIMED_OUT)
-    time_out = stage.admin.link.responses[ApiKey.DELETE_RECORDS]
-    stage.admin.link.set_handler(ApiKey.DELETE_RECORDS, respond)
+    stage.cluster.intercept(ApiKey.DELETE_RECORDS, respond)
     executor = ChangeExecutor(
-        stage.admin, ConnectionConfig(), patience=WaitPolicy(0.05 if code else PATIENCE_S, 0)
+        stage.cluster.admin, ConnectionConfig(), patience=WaitPolicy(0.05 if code else PATIENCE_S, 0)
     )
     with pytest.raises(UnknownOutcomeError) if code else nullcontext():
         assert (await executor.apply(await stage.plan(DeleteRecords("orders", 5)), typed="orders")).is_done
@@ -240,9 +243,9 @@ async def test_only_a_successful_retry_settles_a_request_that_timed_out(stage: S
 async def test_offline_or_missing_partition_is_refused_before_any_request(
     stage: Stage, index, reason
 ) -> None:
-    stage.admin.put("orders", ((1,), (2,)), leaderless=(1,))
+    stage.cluster.put("orders", ((1,), (2,)), leaderless=(1,))
     assert reason in await stage.refused(DeleteRecords("orders", 5, partitions=(0, index)))
-    assert stage.admin.link.sent == []
+    assert {api for api, _ in stage.cluster.requests} <= {ApiKey.METADATA, ApiKey.API_VERSIONS}
 
 
 @pytest.mark.parametrize(("leader", "reason"), [(-1, "no leader"), (0, "cannot reach broker 0")])
@@ -251,21 +254,21 @@ async def test_leader_that_is_lost_after_planning_leaves_the_deletion_incomplete
 ) -> None:
     plan = await stage.plan(DeleteRecords("orders", 5))
     stage.set_partitions(partition(0, (1,)), partition(1, (0,), leader=leader))
-    stage.admin.dead = {0}
+    stage.cluster.dead = {0}
     outcome = await stage.operator.apply(plan, typed="orders")
     assert (outcome.state, reason in outcome.message) == (OutcomeState.INCOMPLETE, True)
 
 
 async def test_partition_that_the_response_omits_is_unknown(stage) -> None:
     respond_with(stage, 0)
-    stage.admin.put("orders", ((1,), (1,)))
+    stage.cluster.put("orders", ((1,), (1,)))
     with pytest.raises(UnknownOutcomeError, match=r"omitted.* in partition 1\. .* 1 of 2"):
         await stage.do(DeleteRecords("orders", 5))
 
 
-async def test_offsets_from_a_file_apply_per_partition_and_may_not_pass_the_end(admin, operator_of) -> None:
-    with_groups(admin)
-    InMemoryCluster(admin, first=2)
+async def test_offsets_from_a_file_apply_per_partition_and_may_not_pass_the_end(cluster, operator_of) -> None:
+    with_groups(cluster)
+    cluster.fill(first=2)
     change = DeleteRecords("orders", partitions=(0, 1), listed={0: 4, 1: -1}, file="cut.json")
     emptied = await operator_of().plan(DeleteRecords("orders", 1_000))
     plan = await operator_of().plan(change)

@@ -20,10 +20,9 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import ConnectionLostError, GuardError, RequestError
-from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from ktui.adapters.common.errors import GuardError, RequestError
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.support.clusters.simulated.state import FIRST_ID, SECOND_ID
 from tests.support.decoded import decoded
 
 DELETE = DeleteTopic("orders")
@@ -39,7 +38,7 @@ async def test_plan_with_a_backup_offers_no_command_that_would_skip_it(stage: St
     ("code", "is_quoted"), [(ErrorCode.INVALID_REQUEST, True), (ErrorCode.TOPIC_DELETION_DISABLED, False)]
 )
 async def test_broker_is_quoted_if_its_error_code_is_ambiguous(stage: Stage, code, is_quoted) -> None:
-    stage.admin.answer = ChangeResult(code, "Not today")
+    stage.cluster.reject(ApiKey.DELETE_TOPICS, code, "Not today")
     assert ("Not today" in await stage.refused(DELETE)) == is_quoted
 
 
@@ -51,28 +50,28 @@ async def test_rejection_is_blamed_on_a_new_topic_only_if_the_id_changed(
     stage: Stage, code, topic_id
 ) -> None:
     plan = await stage.plan(DELETE)
-    stage.admin.put("orders", ((1,),), topic_id=topic_id)
-    stage.admin.delete = AsyncMock(return_value=ChangeResult(code))
+    stage.cluster.put("orders", ((1,),), topic_id=topic_id)
+    stage.cluster.admin.delete = AsyncMock(return_value=ChangeResult(code))
     with pytest.raises(RequestError) as caught:
         await stage.operator.apply(plan, typed="orders")
     assert ("recreated" in str(caught.value)) == (code == ErrorCode.UNKNOWN_TOPIC_ID and topic_id != FIRST_ID)
 
 
-@pytest.mark.parametrize("error", [None, ConnectionLostError("it broke")])
-async def test_queued_deletion_is_known_even_without_a_response(stage: Stage, error) -> None:
-    stage.admin.mode = Mode.ZOOKEEPER
-    stage.admin.marked["orders"] = True
-    stage.admin.error = error
-    del stage.admin.brokers[2]
+@pytest.mark.parametrize("is_lost", [False, True])
+async def test_queued_deletion_is_known_even_without_a_response(stage: Stage, is_lost) -> None:
+    stage.cluster.mode = Mode.ZOOKEEPER
+    stage.cluster.marked_for_deletion.add("orders")
+    stage.cluster.disconnects_after = {ApiKey.DELETE_TOPICS} if is_lost else set()
+    stage.cluster.brokers.remove(2)
     reports = []
     outcome = await stage.operator.apply(await stage.plan(DELETE), typed="orders", report=reports.append)
-    assert (outcome.state, len(outcome.notes)) == (OutcomeState.QUEUED, bool(error))
-    assert reports[-1].stage is (ChangeStage.LOST if error else ChangeStage.WAITING)
+    assert (outcome.state, len(outcome.notes)) == (OutcomeState.QUEUED, is_lost)
+    assert reports[-1].stage is (ChangeStage.LOST if is_lost else ChangeStage.WAITING)
 
 
 @pytest.mark.parametrize("name", ["Orders", "__remote_log_metadata", "orders"])
 async def test_only_the_index_of_tiered_storage_needs_the_override(stage: Stage, name) -> None:
-    stage.admin.put(name := decoded(name), ((1,),))
+    stage.cluster.put(name := decoded(name), ((1,),))
     assert (
         bool((await stage.plan(DeleteTopic(name))).refusals)
         == bool(remote_metadata_warnings(name))
@@ -109,28 +108,31 @@ async def test_new_records_are_expected_within_a_minute_of_the_last(
     stage, monkeypatch, release, age_ms, is_expected
 ) -> None:
     monkeypatch.setattr(time, "time", lambda: 1_800_000_000)
-    stage.admin.mode = Mode.ZOOKEEPER
-    stage.admin.release = release
-    cluster = InMemoryCluster(stage.admin, written_ms=1_800_000_000_000 - age_ms)
+    stage.cluster.mode = Mode.ZOOKEEPER
+    stage.cluster.release = release
+    stage.cluster.fill(last_timestamp=1_800_000_000_000 - age_ms)
+    cluster = stage.cluster
     plan = await stage.plan(DELETE)
-    cluster.end += 1
+    cluster.fill(end=11)
     with nullcontext() if is_expected else pytest.raises(GuardError, match="received records"):
         await stage.operator.apply(as_reviewed(plan), typed="orders")
     if release == "2.8":  # A search from an earlier time would stop at an old record.
-        lookups = (sent for api, sent in stage.admin.link.sent if api is ApiKey.LIST_OFFSETS)
+        lookups = (sent for api, sent in stage.cluster.requests if api is ApiKey.LIST_OFFSETS)
         assert 1_799_999_940_000 in {sent.topics[0].partitions[0].timestamp for sent in lookups}
 
 
 async def test_truncation_and_empty_new_partitions_are_not_writes(stage) -> None:
-    cluster = InMemoryCluster(stage.admin)
+    cluster = stage.cluster
     plan = await stage.plan(DELETE)
-    stage.admin.put("orders", ((1,),) * 3)
-    cluster.end = 0
+    stage.cluster.put("orders", ((1,),) * 3)
+    cluster.fill(end=0)
     assert (await stage.operator.apply(as_reviewed(plan), typed="orders")).is_done
 
 
-@pytest.mark.parametrize("configs", [None, {}])
-async def test_plan_says_if_the_overrides_cannot_be_saved(stage, configs) -> None:
+@pytest.mark.parametrize("is_denied", [True, False])
+async def test_plan_says_if_the_overrides_cannot_be_saved(stage, is_denied) -> None:
     known = await stage.plan(DELETE)
-    stage.admin.configs["orders"] = configs
-    assert len((await stage.plan(DELETE)).warnings) - len(known.warnings) == (configs is None)
+    stage.cluster.configs["orders"] = {}
+    if is_denied:
+        stage.cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    assert len((await stage.plan(DELETE)).warnings) - len(known.warnings) == is_denied

@@ -15,7 +15,6 @@ from ktui.adapters.changes.plan import TopicImpact
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 
@@ -24,7 +23,7 @@ BOTH = DeleteTopics((DeleteTopic("orders"), DeleteTopic("others")))
 
 @pytest.mark.parametrize(("sizes", "total"), [([5, 7], 12), ([5, None], None)])
 async def test_total_size_is_known_only_if_every_size_is(stage: Stage, sizes, total) -> None:
-    stage.admin.bytes_on_disk = AsyncMock(side_effect=sizes)
+    stage.cluster.admin.bytes_on_disk = AsyncMock(side_effect=sizes)
     await stage.do(BOTH)
     assert (stage.audited["partitions"], stage.audited["size_bytes"]) == (3, total)
 
@@ -34,15 +33,16 @@ async def test_total_size_is_known_only_if_every_size_is(stage: Stage, sizes, to
     [
         (0, (), "size unknown   20 offsets"),
         (10, (), "0 bytes   no records"),
-        (10, (1,), "0 bytes   offsets unknown"),
+        (10, (1,), "size unknown   offsets unknown"),
     ],
 )
 async def test_plan_tells_an_empty_topic_from_an_unreadable_one(
     stage: Stage, first, leaderless, ending
 ) -> None:
-    stage.admin.size = 0
-    stage.admin.put("orders", ((1,), (2,)), leaderless=leaderless)
-    InMemoryCluster(stage.admin, first=first)
+    for log in stage.cluster.partitions():
+        log.size = 0
+    stage.cluster.put("orders", ((1,), (2,)), leaderless=leaderless)
+    stage.cluster.fill(first=first)
     assert (await stage.plan(BOTH)).facts[0] == f"orders   2 partitions   {ending}"
 
 

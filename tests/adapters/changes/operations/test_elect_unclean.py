@@ -28,10 +28,10 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from tests.adapters.changes.audit_lines import phases
-from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
-from tests.adapters.changes.in_memory_incidents import DOWN, with_offline_orders
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.adapters.changes.scenarios import DOWN, with_offline_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import FIRST_ID, SECOND_ID
 from tests.tui.builders import kraft, partition, topic
 
 Executors = Callable[..., ChangeExecutor]
@@ -105,10 +105,10 @@ def test_unclean_election_plan_says_when_its_loss_estimate_relies_on_a_committed
 
 
 async def test_unclean_election_is_refused_if_an_in_sync_broker_is_still_listed_as_running(
-    admin: FakeAdmin, operator_of: Executors
+    cluster: SimulatedCluster, operator_of: Executors
 ) -> None:
-    with_offline_orders(admin)
-    admin.brokers[DOWN] = "nine:9092"
+    with_offline_orders(cluster)
+    cluster.brokers.add(DOWN)
     with pytest.raises(RequestError, match=f"broker {DOWN} is in sync and listed as running"):
         await operator_of().plan(SEEN)
 
@@ -162,35 +162,36 @@ def test_recovery_advice_says_which_brokers_must_return_for_a_clean_election(
 
 
 async def test_unclean_election_outcome_reports_the_data_loss(
-    admin: FakeAdmin, operator_of: Executors
+    cluster: SimulatedCluster, operator_of: Executors
 ) -> None:
-    with_offline_orders(admin)
+    cluster.disable(ApiKey.LIST_GROUPS)
+    with_offline_orders(cluster)
     plan = await operator_of().plan(SEEN)
     assert plan.facts[0] == "orders-0   leader none → 2"
     assert f"Bringing back broker {DOWN} with its data restores partition 0 without loss." in plan.warnings[0]
     assert "Some consumer groups could not be checked" in plan.warnings[-1]
     outcome = await operator_of().apply(plan, typed="orders")
     assert outcome.message == "Broker 2 now leads orders-0. The loss is at least 30 offsets."
-    assert {int(read.replica_id) for api, read in admin.link.sent if api is ApiKey.LIST_OFFSETS} == {-2}
-    assert [read.election_type for _, read in admin.link.changes] == [1]
+    assert {int(read.replica_id) for api, read in cluster.requests if api is ApiKey.LIST_OFFSETS} == {-2}
+    assert [read.election_type for _, read in cluster.changes] == [1]
 
 
 @pytest.mark.parametrize(
     "observed", [LastEndOffsets(SECOND_ID, {0: (40, 0)}), LastEndOffsets(FIRST_ID, {0: (40, -3)})]
 )
 async def test_data_loss_is_unknown_if_the_last_known_end_offset_is_outdated(
-    admin: FakeAdmin, operator_of: Executors, observed: LastEndOffsets
+    cluster: SimulatedCluster, operator_of: Executors, observed: LastEndOffsets
 ) -> None:
-    with_offline_orders(admin)
+    with_offline_orders(cluster)
     plan = await operator_of().plan(ElectUnclean("orders", observed=observed))
     assert "loss: unknown" in plan.facts[2]
 
 
 async def test_unclean_election_loss_is_unknown_if_the_new_leaders_end_offset_cannot_be_read(
-    admin: FakeAdmin, operator_of: Executors
+    cluster: SimulatedCluster, operator_of: Executors
 ) -> None:
-    with_offline_orders(admin)
-    admin.dead = {2}
+    with_offline_orders(cluster)
+    cluster.dead = {2}
     plan = await operator_of().plan(SEEN)
     assert isinstance(plan.change, ElectUnclean)
     (document,) = forecast_documents(plan.change)
@@ -200,37 +201,37 @@ async def test_unclean_election_loss_is_unknown_if_the_new_leaders_end_offset_ca
 
 
 async def test_replica_in_a_failed_log_directory_is_not_an_unclean_election_candidate(
-    admin: FakeAdmin, operator_of: Executors
+    cluster: SimulatedCluster, operator_of: Executors
 ) -> None:
-    with_offline_orders(admin)
-    topic = admin.topics["orders"]
-    admin.topics["orders"] = replace(topic, partitions=(replace(topic.partitions[0], offline=(DOWN, 2)),))
+    with_offline_orders(cluster)
+    del cluster.topics["orders"][1:]
+    cluster.edit("orders", offline=(DOWN, 2))
     assert (await operator_of().plan(SEEN)).facts[0] == "orders-0   leader none → 1"
 
 
 @pytest.mark.parametrize(
     "event",
     [
-        lambda admin, cluster: admin.brokers.pop(2),
-        lambda admin, cluster: admin.brokers.update({DOWN: "nine:9092"}),
-        lambda admin, cluster: admin.dead.add(2),
-        lambda admin, cluster: admin.put("orders", ((DOWN, 2, 1), (2, 3))),
-        lambda admin, cluster: setattr(cluster, "end", 0),
+        lambda cluster: cluster.brokers.remove(2),
+        lambda cluster: cluster.brokers.add(DOWN),
+        lambda cluster: cluster.dead.add(2),
+        lambda cluster: cluster.put("orders", ((DOWN, 2, 1), (2, 3))),
+        lambda cluster: cluster.fill(end=0),
     ],
     ids=["winner-stops", "in-sync-broker-returns", "winner-is-unreadable", "has-a-leader", "log-is-wiped"],
 )
 async def test_unclean_election_is_refused_if_the_state_of_the_replicas_changed_after_planning(
-    admin: FakeAdmin,
+    cluster: SimulatedCluster,
     operator_of: Executors,
     paths: ChangePaths,
-    event: Callable[[FakeAdmin, InMemoryCluster], object],
+    event: Callable[[SimulatedCluster], object],
 ) -> None:
-    cluster = with_offline_orders(admin)
+    with_offline_orders(cluster)
     plan = await operator_of().plan(SEEN)
-    event(admin, cluster)
+    event(cluster)
     with pytest.raises(GuardError, match="since the plan was made"):
         await operator_of().apply(plan, typed="orders")
-    assert admin.link.changes == []
+    assert cluster.changes == []
     assert phases(paths)[-1][0] == "refused"
 
 
@@ -238,26 +239,26 @@ async def test_unclean_election_is_refused_if_the_state_of_the_replicas_changed_
     ("end", "loss"), [(40, "No committed records are lost."), (0, "The loss is at least 40 offsets.")]
 )
 async def test_unclean_election_reports_the_actual_leader_if_the_down_broker_returns_and_is_elected(
-    admin: FakeAdmin, operator_of: Executors, end: int, loss: str
+    cluster: SimulatedCluster, operator_of: Executors, end: int, loss: str
 ) -> None:
-    cluster = with_offline_orders(admin)
+    with_offline_orders(cluster)
     plan = await operator_of().plan(SEEN)
 
     def come_back() -> None:
-        admin.brokers[DOWN] = "nine:9092"
-        cluster.end = end
+        cluster.brokers.add(DOWN)
+        cluster.fill(end=end)
 
-    admin.on_change = come_back
+    cluster.on_change = come_back
     outcome = await operator_of().apply(plan, typed="orders")
     assert outcome.message == f"Broker {DOWN} now leads orders-0. {loss}"
     assert "not 2 as planned" in outcome.notes[0]
 
 
 async def test_unclean_election_error_says_that_a_controller_is_needed_if_a_dead_broker_is_leader(
-    admin: FakeAdmin, operator_of: Executors
+    cluster: SimulatedCluster, operator_of: Executors
 ) -> None:
-    with_offline_orders(admin)
-    admin.dead = {2}
+    with_offline_orders(cluster)
+    cluster.dead = {2}
     with pytest.raises(RequestError, match="needs an active controller"):
         await operator_of().plan(ElectUnclean("orders", (1,)))
 
@@ -270,21 +271,21 @@ async def test_unclean_election_reports_nothing_to_do_if_the_current_leader_is_m
 
 
 async def test_unclean_election_requires_an_offline_partition_with_a_live_replica(
-    admin: FakeAdmin, operator_of: Executors
+    cluster: SimulatedCluster, operator_of: Executors
 ) -> None:
-    with_offline_orders(admin)
+    with_offline_orders(cluster)
     with pytest.raises(NothingToDoError):
         await operator_of().plan(ElectUnclean("orders", (1,)))
     with pytest.raises(RequestError, match="no partition 7"):
         await operator_of().plan(ElectUnclean("orders", (0, 7)))
-    admin.brokers = {3: "three:9092"}
+    cluster.brokers = {3}
     with pytest.raises(RequestError, match=f"no replica is live. Bringing back broker {DOWN}"):
         await operator_of().plan(SEEN)
 
 
 def take_offline(stage: Stage, count: int) -> None:
     """Leave only broker 0 with a stale replica of each partition."""
-    stage.admin.brokers[0] = "zero:9092"
+    stage.cluster.brokers.add(0)
     stage.set_partitions(*(partition(index, (DOWN, 0), (DOWN,), leader=-1) for index in range(count)))
 
 
@@ -296,7 +297,7 @@ async def test_election_covers_exactly_the_selected_partitions(stage: Stage, sel
     reports = []
     outcome = await stage.operator.apply(plan, typed="orders", report=reports.append)
     assert (outcome.is_done, reports[-1].stage) == (True, ChangeStage.WAITING)
-    assert [row.index for row in stage.admin.topics["orders"].partitions if row.leader == 0] == elected
+    assert [row.index for row in stage.cluster.describe("orders").partitions if row.leader == 0] == elected
     assert [note.partition(".")[0] for note in outcome.notes] == [
         f"orders-{index} continues on broker 0 from offset 10" for index in elected[:10]
     ]
@@ -307,12 +308,12 @@ async def test_election_covers_exactly_the_selected_partitions(stage: Stage, sel
 
 async def test_partial_election_names_the_rejected_and_the_waiting_partitions(stage: Stage) -> None:
     def respond(_):
-        stage.admin.put("orders", ((0,),) * 3, leaderless=(1, 2))
+        stage.cluster.put("orders", ((0,),) * 3, leaderless=(1, 2))
         rows = [{"partition_id": index, "error_code": code} for index, code in enumerate((0, 0, 83))]
         return {"replica_election_results": [{"topic": "orders", "partition_result": rows}]}
 
     take_offline(stage, 3)
-    stage.admin.link.set_handler(ApiKey.ELECT_LEADERS, respond)
+    stage.cluster.intercept(ApiKey.ELECT_LEADERS, respond)
     outcome = await stage.do(ElectUnclean("orders"))
     assert (outcome.is_done, "1 of 3 partitions" in outcome.message) == (False, True)
     assert outcome.notes[0].startswith("orders-2: ")
@@ -320,8 +321,8 @@ async def test_partial_election_names_the_rejected_and_the_waiting_partitions(st
 
 
 async def test_writes_after_the_election_do_not_reduce_the_reported_loss(stage: Stage) -> None:
-    cluster = with_offline_orders(stage.admin)
-    stage.admin.on_change = lambda: setattr(cluster, "end", 35)
+    cluster = with_offline_orders(stage.cluster)
+    stage.cluster.on_change = lambda: cluster.fill(end=35)
     assert "at least 30 offsets" in (await stage.do(SEEN)).message
 
 
@@ -332,8 +333,8 @@ async def test_writes_after_the_election_do_not_reduce_the_reported_loss(stage: 
 async def test_only_the_leaders_of_selected_partitions_must_be_alive(
     stage: Stage, selected, dead, reason
 ) -> None:
-    stage.admin.put("orders", ((0,), (1,)))
-    stage.admin.dead = dead
+    stage.cluster.put("orders", ((0,), (1,)))
+    stage.cluster.dead = dead
     assert reason in await stage.refused(ElectUnclean("orders", selected))
 
 
@@ -368,10 +369,10 @@ async def test_outdated_plan_says_what_has_changed(stage: Stage, leader, reason)
 
 async def test_outcome_has_the_leader_and_end_offset_of_each_partition(stage: Stage) -> None:
     def come_back() -> None:
-        stage.admin.brokers |= {7: "seven:9092", 8: "eight:9092"}
-        cluster.end = 40
+        stage.cluster.brokers |= {7, 8}
+        stage.cluster.fill(end=40)
 
-    cluster, stage.admin.on_change = InMemoryCluster(stage.admin), come_back
+    stage.cluster.on_change = come_back
     stage.set_partitions(
         *(partition(index, (down, 2, 1, 3), (down,), leader=-1) for index, down in enumerate((7, 8, DOWN)))
     )
@@ -387,6 +388,6 @@ async def test_audit_log_names_no_best_candidate_without_its_epoch(stage) -> Non
 
 async def test_election_of_many_partitions_is_confirmed_by_one_read(stage) -> None:
     take_offline(stage, 260)
-    stage.admin.topic = read = AsyncMock(wraps=stage.admin.topic)
-    stage.admin.on_change = read.reset_mock
+    stage.cluster.admin.topic = read = AsyncMock(wraps=stage.cluster.admin.topic)
+    stage.cluster.on_change = read.reset_mock
     assert ((await stage.do(SEEN)).is_done, read.call_count) == (True, 1)

@@ -20,7 +20,7 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.common.request_errors import kafka_error
-from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
+from tests.adapters.changes.scenarios import with_transactions
 
 
 def test_idle_producer_has_no_transaction_to_lose() -> None:
@@ -74,29 +74,31 @@ def test_plan_of_a_wide_transaction_is_cut_short() -> None:
 
 
 @pytest.mark.parametrize(("leaderless", "named"), [((), []), ((1, 2), ["orders-1"])])
-async def test_plan_names_the_first_leaderless_partition(admin, operator_of, leaderless, named) -> None:
-    InMemoryTransactions(admin).states["payer"].partitions = tuple(("orders", index) for index in range(3))
-    admin.put("orders", ((0,), (1,), (1,)), leaderless=leaderless)
+async def test_plan_names_the_first_leaderless_partition(cluster, operator_of, leaderless, named) -> None:
+    with_transactions(cluster).transactions["payer"].partitions = tuple(
+        ("orders", index) for index in range(3)
+    )
+    cluster.put("orders", ((0,), (1,), (1,)), leaderless=leaderless)
     plan = await operator_of().plan(FENCE)
     assert [text.split()[0] for text in plan.warnings if "no leader" in text] == named
     assert (plan.facts[-1], plan.confirmation.expected) == ("orders   3 partitions", "payer")
 
 
-async def test_request_does_not_inherit_a_long_transaction_timeout(admin, operator_of) -> None:
-    InMemoryTransactions(admin)
+async def test_request_does_not_inherit_a_long_transaction_timeout(cluster, operator_of) -> None:
+    with_transactions(cluster)
     executor = operator_of()
     await executor.apply(await executor.plan(FENCE), typed="payer")
-    ((_, request),) = admin.link.changes
+    ((_, request),) = cluster.changes
     assert request.transaction_timeout.total_seconds() == 10
 
 
 @pytest.mark.parametrize("code", [ErrorCode.INVALID_REQUEST, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED])
-async def test_refused_request_is_not_repeated(admin, operator_of, code) -> None:
-    InMemoryTransactions(admin).errors[ApiKey.INIT_PRODUCER_ID] = (code, None)
+async def test_refused_request_is_not_repeated(cluster, operator_of, code) -> None:
+    with_transactions(cluster).reject(ApiKey.INIT_PRODUCER_ID, code)
     executor = operator_of()
     with pytest.raises(RequestError, match="not fenced"):
         await executor.apply(await executor.plan(FENCE), typed="payer")
-    assert len(admin.link.changes) == 1
+    assert len(cluster.changes) == 1
 
 
 async def test_newest_epoch_identifies_the_coordinator() -> None:
@@ -186,5 +188,5 @@ def test_decided_transaction_is_not_shown_as_open(state) -> None:
 
 
 async def test_plan_warns_that_an_open_transaction_loses_its_records(stage) -> None:
-    InMemoryTransactions(stage.admin)
+    with_transactions(stage.cluster)
     assert "never see" in await stage.warnings(FENCE)

@@ -1,9 +1,8 @@
-"""Resetting and deleting offsets, and deleting groups, on an in-memory cluster."""
+"""Resetting and deleting offsets, and deleting groups, on a simulated cluster."""
 
 from __future__ import annotations
 
 import time
-from dataclasses import replace
 from datetime import timedelta, timezone
 from typing import Any
 
@@ -32,14 +31,12 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
-    ConnectionLostError,
     RequestError,
     UnknownOutcomeError,
 )
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record, TimestampType
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage, stage
 from tests.adapters.groups.requests.assignments import assignment
 
@@ -70,8 +67,8 @@ async def test_every_offset_reset_mode_commits_the_requested_offsets_clamped_to_
     assert isinstance(plan.change, ResetOffsets)
     assert [move.after for move in plan.change.moves] == list(after)
     assert [move.before for move in plan.change.moves] == [3, 4]
-    assert stage.admin.link.changes == []
-    assert plan.facts[0] == f"orders 0   3 → {after[0]}   new lag {10 - after[0]}"
+    assert stage.cluster.changes == []
+    assert plan.facts[0].partition("   next: ")[0] == f"orders 0   3 → {after[0]}   new lag {10 - after[0]}"
     outcome = await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert outcome.message.startswith("Reset the offsets of billing in 2 partitions")
     assert tuple(stage.offsets.values()) == after
@@ -114,7 +111,7 @@ async def test_offset_reset_plan_shows_the_timestamp_and_key_of_the_next_record_
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 5, only=(("orders", (0,)),)))
     assert plan.facts == ("orders 0   3 → 5   new lag 5   next: 1970-01-01 00:00:06 UTC, key c42",)
     stage.operator = ChangeExecutor(
-        stage.admin, ConnectionConfig(mask_rules=(MaskRule("*", part=RecordPart.KEY),))
+        stage.cluster.admin, ConnectionConfig(mask_rules=(MaskRule("*", part=RecordPart.KEY),))
     )
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.SKIP, only=(("orders", (0,)),)))
     assert isinstance(plan.change, ResetOffsets)
@@ -156,11 +153,11 @@ async def test_offset_reset_from_file_plans_only_the_offsets_that_differ(stage: 
 async def test_offset_reset_to_the_current_offsets_sends_no_request(stage: Stage) -> None:
     outcome = await stage.do(ResetOffsets("billing", ResetTarget.OFFSET, 3, only=(("orders", (0,)),)))
     assert outcome.message == "billing is already at these offsets. Nothing was sent."
-    assert stage.admin.link.changes == []
+    assert stage.cluster.changes == []
 
 
 async def test_offset_reset_skips_leaderless_partitions_and_deleted_topics(stage: Stage) -> None:
-    stage.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
+    stage.cluster.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     stage.offsets["gone", 0] = 5
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.EARLIEST))
     assert isinstance(plan.change, ResetOffsets)
@@ -178,30 +175,30 @@ EACH = pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change
 
 @EACH
 async def test_group_change_is_refused_while_the_group_has_members(stage: Stage, change: Change) -> None:
-    stage.groups.members["billing"] = [MEMBER]
+    stage.cluster.members["billing"] = [MEMBER]
     refusal = await stage.refused(change)
     assert (
         f"stop {'them' if isinstance(change, DeleteGroupOffsets) else 'the consumer'} first"
         in refusal.lower()
     )
-    stage.groups.members["billing"] = [MEMBER, MEMBER]
+    stage.cluster.members["billing"] = [MEMBER, MEMBER]
     who = "them" if isinstance(change, DeleteGroupOffsets) else "the consumers"
     assert f"stop {who} first" in (await stage.refused(change)).lower()
-    assert stage.admin.link.changes == []
+    assert stage.cluster.changes == []
 
 
 @EACH
 async def test_group_change_is_refused_if_members_join_after_planning(stage: Stage, change: Change) -> None:
     plan = await stage.plan(change)
-    stage.groups.members["billing"] = [MEMBER]
+    stage.cluster.members["billing"] = [MEMBER]
     with pytest.raises(RequestError, match=r"Stop (the consumer|them) first"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
-    assert stage.admin.link.changes == []
+    assert stage.cluster.changes == []
 
 
 @EACH
 async def test_changing_a_nonexistent_group_is_refused(stage: Stage, change: Change) -> None:
-    del stage.groups.offsets["billing"]
+    del stage.cluster.groups["billing"]
     refusal = await stage.refused(change)
     assert refusal.startswith("Group billing does not exist, or you are not authorized to describe it.")
     assert ("specify its topics" in refusal) is isinstance(change, ResetOffsets)
@@ -210,16 +207,16 @@ async def test_changing_a_nonexistent_group_is_refused(stage: Stage, change: Cha
 async def test_offset_reset_creates_a_group_that_does_not_exist_yet(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    stage.groups.errors[ApiKey.FIND_COORDINATOR] = [15]  # the offsets topic is still being created
+    stage.cluster.reject_next(ApiKey.FIND_COORDINATOR, 15)  # the offsets topic is still being created
     plan = await stage.plan(ResetOffsets("later", ResetTarget.OFFSET, 7, only=(("orders", (1,)),)))
     assert (
         plan.warnings[0]
         == "Group later does not exist and will be created as a consumer group. Check that the name is correct."
     )
-    assert plan.facts == ("orders 1   none → 7   new lag 3",)
+    assert plan.facts == ("orders 1   none → 7   new lag 3   next: 1970-01-01 00:00:00.007 UTC",)
     outcome = await stage.operator.apply(plan, typed="yes")
     assert outcome.message == "Reset the offsets of later in 1 partition."
-    assert stage.groups.offsets["later"] == {("orders", 1): 7}
+    assert stage.cluster.groups["later"] == {("orders", 1): 7}
 
 
 API = {
@@ -233,7 +230,7 @@ API = {
 async def test_group_change_succeeds_on_retry_after_the_coordinator_moves(
     stage: Stage, change: Change, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    stage.groups.errors[API[type(change)]] = [16, 14]
+    stage.cluster.reject_next(API[type(change)], 16, 14)
     assert (await stage.do(change)).is_done
 
 
@@ -242,7 +239,7 @@ async def test_group_change_succeeds_on_retry_after_the_coordinator_moves(
 async def test_group_change_has_an_unknown_outcome_if_the_coordinator_moves_and_the_retry_is_rejected(
     stage: Stage, change: Change, codes: list[int]
 ) -> None:
-    stage.groups.errors[API[type(change)]] = list(codes)
+    stage.cluster.reject_next(API[type(change)], *list(codes))
     with pytest.raises(UnknownOutcomeError, match="may have stored"):
         await stage.do(change)
 
@@ -251,7 +248,8 @@ async def test_group_change_has_an_unknown_outcome_if_the_coordinator_moves_and_
 async def test_group_change_outcome_is_unknown_if_the_coordinator_moves_and_cannot_be_found(
     stage: Stage, change: Change
 ) -> None:
-    stage.groups.errors |= {API[type(change)]: [16], ApiKey.FIND_COORDINATOR: [30]}
+    stage.cluster.reject_next(API[type(change)], 16)
+    stage.cluster.reject_next(ApiKey.FIND_COORDINATOR, 30)
     with pytest.raises(UnknownOutcomeError, match="may have stored"):
         await stage.do(change)
 
@@ -260,7 +258,7 @@ async def test_group_change_outcome_is_unknown_if_the_coordinator_moves_and_cann
 async def test_group_is_reported_as_unchanged_if_the_retry_after_coordinator_loading_is_rejected(
     stage: Stage, change: Change
 ) -> None:
-    stage.groups.errors[API[type(change)]] = [14, 25]
+    stage.cluster.reject_next(API[type(change)], 14, 25)
     assert (await stage.refused(change)).startswith("billing was not")
 
 
@@ -269,7 +267,7 @@ async def test_group_is_reported_as_unchanged_if_the_retry_after_coordinator_loa
 async def test_group_is_reported_as_unchanged_if_the_coordinator_rejects_the_request(
     stage: Stage, change: Change, code: int
 ) -> None:
-    stage.groups.errors[API[type(change)]] = [code] * 9
+    stage.cluster.reject_next(API[type(change)], *[code] * 9)
     before = dict(stage.offsets)
     with pytest.raises(AuthorizationError if code == 30 else RequestError) as caught:
         await stage.do(change)
@@ -281,18 +279,18 @@ async def test_group_is_reported_as_unchanged_if_the_coordinator_rejects_the_req
 async def test_group_change_succeeds_after_a_lost_response_if_the_coordinator_applied_the_change(
     stage: Stage, change: Change
 ) -> None:
-    stage.groups.breaks[API[type(change)]] = ConnectionLostError("it broke")
+    stage.cluster.disconnects_after.add(API[type(change)])
     outcome = await stage.do(change)
     assert outcome.state is OutcomeState.DONE
-    assert "it broke" in outcome.notes[0]
+    assert "broker 1 closed the connection" in outcome.notes[0]
 
 
 @EACH
 async def test_group_change_has_an_unknown_outcome_if_the_response_is_lost_and_the_group_is_unchanged(
     stage: Stage, change: Change
 ) -> None:
-    stage.groups.breaks[API[type(change)]] = ConnectionLostError("it broke")
-    stage.groups.takes_effect = False
+    stage.cluster.disconnects_after.add(API[type(change)])
+    stage.cluster.takes_effect = False
     with pytest.raises(UnknownOutcomeError, match=r"is not known|is unknown"):
         await stage.do(change)
 
@@ -305,14 +303,14 @@ async def test_deleting_group_offsets_for_one_topic_keeps_the_offsets_for_other_
     assert outcome.message == "Deleted 1 offset from group billing."
     assert stage.offsets == {("orders", 0): 3, ("orders", 1): 4}
     assert (await stage.do(DeleteGroup("billing"))).message == "Deleted group billing."
-    assert stage.groups.offsets == {}
+    assert stage.cluster.groups == {}
 
 
 async def test_offsets_of_an_active_group_can_be_deleted_for_a_topic_that_no_member_consumes(
     stage: Stage,
 ) -> None:
     stage.offsets["others", 0] = 1
-    stage.groups.members["billing"] = [MEMBER]
+    stage.cluster.members["billing"] = [MEMBER]
     assert (await stage.do(DeleteGroupOffsets("billing", ("others",)))).is_done
     assert "has no offsets for others" in await stage.refused(DeleteGroupOffsets("billing", ("others",)))
 
@@ -342,21 +340,21 @@ async def test_group_deletion_plan_says_that_new_consumers_will_follow_auto_offs
     assert plan.undo.endswith(
         "New consumers in this group will start from the position set by auto.offset.reset."
     )
-    stage.groups.offsets["billing"] = {}
+    stage.cluster.groups["billing"] = {}
     plan = await stage.plan(DeleteGroup("billing"))
     assert plan.undo == "The group has no offsets. It is recreated as soon as a consumer joins it."
 
 
 async def test_delete_topic_plan_names_the_consuming_groups(stage: Stage) -> None:
-    topic = stage.admin.topics["orders"]
-    stage.admin.brokers = {1: "one:9092"}
-    stage.groups.offsets["idle"] = {}
+    topic = stage.cluster.describe("orders")
+    stage.cluster.brokers = {1}
+    stage.cluster.groups["idle"] = {}
     other: dict[str, Any] = {**MEMBER, "member_assignment": assignment(("others", (0,)))}
-    stage.groups.members["billing"] = [MEMBER, other]
-    assert await find_consuming_groups(stage.admin, topic) == (ReadingGroup("billing", 1, 13),)
+    stage.cluster.members["billing"] = [MEMBER, other]
+    assert await find_consuming_groups(stage.cluster.admin, topic) == (ReadingGroup("billing", 1, 13),)
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0] == "This topic is being consumed by billing (1 member, lag 13)."
-    stage.groups.members["billing"] = []
+    stage.cluster.members["billing"] = []
     plan = await stage.plan(DeleteTopic("orders"))
     assert not any("being consumed" in warning for warning in plan.warnings)
     assert plan.warnings[0].endswith("unread records: billing (lag 13).")
@@ -373,9 +371,9 @@ def test_stopped_groups_are_sorted_by_descending_lag_in_the_topic_deletion_warni
 async def test_topic_deletion_plan_warns_of_unchecked_groups_if_one_offset_fetch_fails(
     stage: Stage, code: int
 ) -> None:
-    stage.admin.brokers = {1: "one:9092"}
-    stage.groups.offsets["audit"] = {("orders", 0): 10}
-    stage.groups.fetch_errors["audit"] = code
+    stage.cluster.brokers = {1}
+    stage.cluster.groups["audit"] = {("orders", 0): 10}
+    stage.cluster.offset_fetch_errors["audit"] = code
     warnings = " ".join((await stage.plan(DeleteTopic("orders"))).warnings)
     assert "billing (lag 13)" in warnings
     assert ("groups could not be checked" in warnings) == bool(code)
@@ -385,14 +383,15 @@ async def test_topic_deletion_plan_warns_of_unchecked_groups_if_one_offset_fetch
 async def test_delete_topic_plan_warns_if_a_broker_coordinates_too_many_groups_to_check(
     stage: Stage, count: int
 ) -> None:
-    stage.admin.brokers = {1: "one:9092"}
-    stage.groups.offsets = {f"group-{index}": {("orders", 0): 10} for index in range(count)}
+    stage.cluster.brokers = {1}
+    stage.cluster.groups = {f"group-{index}": {("orders", 0): 10} for index in range(count)}
     warnings = " ".join((await stage.plan(DeleteTopic("orders"))).warnings)
     assert (f"broker 1 coordinates {count}" in warnings) == (count > 50)
 
 
 async def test_topic_deletion_plan_shows_an_unknown_size_if_a_non_empty_topic_reports_zero_bytes(stage):
-    stage.admin.size = 0
+    for log in stage.cluster.partitions():
+        log.size = 0
     impact = (await stage.plan(DeleteTopic("orders"))).impact
     assert (impact.offsets, impact.size_bytes) == (20, None)
 
@@ -400,7 +399,7 @@ async def test_topic_deletion_plan_shows_an_unknown_size_if_a_non_empty_topic_re
 async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_groups_cannot_be_listed(
     stage: Stage,
 ) -> None:
-    del stage.admin.link.responses[ApiKey.LIST_GROUPS]
+    stage.cluster.disable(ApiKey.LIST_GROUPS)
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0].startswith("Cannot determine which groups are consuming this topic")
 
@@ -408,13 +407,11 @@ async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_groups_ca
 async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_a_coordinator_is_offline(
     stage: Stage,
 ) -> None:
-    orders = stage.admin.topics["orders"]
-    offline = (replace(orders.partitions[0], leader=-1),)
-    stage.admin.topics["__consumer_offsets"] = replace(orders, name="__consumer_offsets", partitions=offline)
+    stage.cluster.put("__consumer_offsets", ((1, 2),), leaderless=(0,))
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0].endswith("or a coordinator is offline or loading.")
-    stage.admin.brokers = {1: "one:9092"}
-    stage.groups.members["billing"] = [MEMBER]
+    stage.cluster.brokers = {1}
+    stage.cluster.members["billing"] = [MEMBER]
     plan = await stage.plan(DeleteTopic("orders"))
     assert "__consumer_offsets" in plan.warnings[0]
     assert plan.warnings[1] == "This topic is being consumed by billing (1 member, lag 13)."
@@ -422,17 +419,21 @@ async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_a_coordin
 
 async def test_consumer_lag_excludes_records_before_the_log_start_offset(stage: Stage) -> None:
     """The group is at offsets 3 and 4, and the first 5 records of each partition are deleted."""
-    InMemoryCluster(stage.admin, first=5)
-    topic = stage.admin.topics["orders"]
-    stage.admin.brokers = {1: "one:9092"}
-    assert await find_consuming_groups(stage.admin, topic) == (ReadingGroup("billing", 0, 10),)
-    InMemoryCluster(stage.admin, end=3)
-    assert await find_consuming_groups(stage.admin, topic) == (ReadingGroup("billing", 0, None),)
+    stage.cluster.fill(first=5)
+    topic = stage.cluster.describe("orders")
+    stage.cluster.brokers = {1}
+    assert await find_consuming_groups(stage.cluster.admin, topic) == (ReadingGroup("billing", 0, 10),)
+    stage.cluster.fill(end=3)
+    assert await find_consuming_groups(stage.cluster.admin, topic) == (ReadingGroup("billing", 0, None),)
 
 
 async def test_bulk_deletion_warnings_name_the_topic_they_apply_to(stage: Stage) -> None:
-    stage.admin.brokers = {1: "one:9092"}
-    stage.groups.members["billing"] = [MEMBER]
+    denied = {"results": [{"resource_name": "others", "error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED}]}
+    stage.cluster.intercept(
+        ApiKey.DESCRIBE_CONFIGS, lambda one: denied if one.resources[0].resource_name == "others" else None
+    )
+    stage.cluster.brokers = {1}
+    stage.cluster.members["billing"] = [MEMBER]
     plan = await stage.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert plan.warnings[0] == "orders: This topic is being consumed by billing (1 member, lag 13)."
     assert "others: The topic's configs could not be read" in " ".join(plan.warnings)
@@ -444,7 +445,7 @@ async def test_group_changes_name_the_missing_describe_permission_if_acls_hide_t
 ) -> None:
     stage.offsets.clear()
     stage.offsets["secret", 0] = 9
-    stage.groups.hidden = {"secret", "__consumer_offsets"}
+    stage.cluster.hidden = {"secret", "__consumer_offsets"}
     message = (
         "no committed offsets on the topics that you are authorized to describe; needs Describe on Topic"
     )
@@ -464,8 +465,8 @@ async def test_group_changes_name_the_missing_describe_permission_if_acls_hide_t
 async def test_deletion_plans_do_not_take_a_partition_without_an_offset_for_consumed(
     stage: Stage, committed: int, lag: str
 ) -> None:
-    stage.admin.brokers = {1: "one:9092"}
-    stage.groups.offsets["billing"] = {("orders", 0): committed}
+    stage.cluster.brokers = {1}
+    stage.cluster.groups["billing"] = {("orders", 0): committed}
     plan = await stage.plan(DeleteTopic("orders"))
     assert any(f"billing (lag {lag})" in warning for warning in plan.warnings)
     for index in (0, 1):
@@ -476,6 +477,6 @@ async def test_deletion_plans_do_not_take_a_partition_without_an_offset_for_cons
 @EACH
 @pytest.mark.parametrize("code", [ErrorCode.NON_EMPTY_GROUP, ErrorCode.POLICY_VIOLATION])
 async def test_rejection_blames_the_members_only_if_the_group_is_active(stage: Stage, change, code) -> None:
-    stage.groups.errors[API[type(change)]] = [code]
+    stage.cluster.reject_next(API[type(change)], code)
     blame = "consuming orders." if isinstance(change, DeleteGroupOffsets) else "now has active members"
     assert (blame in await stage.refused(change)) == (code == ErrorCode.NON_EMPTY_GROUP)

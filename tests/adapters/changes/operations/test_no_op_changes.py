@@ -23,8 +23,8 @@ from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import CONNECT, REGISTRY
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import READ, with_groups
+from tests.adapters.changes.scenarios import READ, with_groups
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 
 @pytest.mark.parametrize(
@@ -44,11 +44,11 @@ from tests.adapters.changes.in_memory_groups import READ, with_groups
     ids=lambda value: type(value).__name__ if isinstance(value, Change) else "",
 )
 async def test_exit_code_is_zero_if_the_requested_change_is_already_in_effect(
-    admin: FakeAdmin, operator_of: Make, change: Change, state: str
+    cluster: SimulatedCluster, operator_of: Make, change: Change, state: str
 ) -> None:
-    with_groups(admin)
-    CONNECT.reset_for(admin, state)
-    REGISTRY.reset_for(admin)
+    with_groups(cluster)
+    CONNECT.reset_for(cluster, state)
+    REGISTRY.reset_for(cluster)
     with pytest.raises(NothingToDoError) as caught:
         await operator_of().plan(change)
     assert exit_code_for(caught.value) == ExitCode.DONE
@@ -60,9 +60,9 @@ async def test_exit_code_is_zero_if_the_requested_change_is_already_in_effect(
     ids=lambda change: type(change).__name__,
 )
 async def test_impossible_change_gets_the_refused_exit_code(
-    admin: FakeAdmin, operator_of: Make, change: Change
+    cluster: SimulatedCluster, operator_of: Make, change: Change
 ) -> None:
-    with_groups(admin).rules = []
+    with_groups(cluster).acls = []
     with pytest.raises(RequestError) as caught:
         await operator_of().plan(change)
     assert exit_code_for(caught.value) == ExitCode.REFUSED

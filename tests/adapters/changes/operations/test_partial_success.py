@@ -25,9 +25,9 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from tests.adapters.changes.audit_lines import Make
-from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
-from tests.adapters.changes.in_memory_groups import READ, with_groups
+from tests.adapters.changes.scenarios import READ, with_groups, with_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import SECOND_ID
 
 WRITE, ALTER = (replace(READ, operation=word) for word in ("Write", "Alter"))
 BOTH = DeleteTopics((DeleteTopic("orders"), DeleteTopic("others")))
@@ -50,11 +50,11 @@ async def run(operator_of: Make, change: Change) -> ChangeOutcome:
     ],
 )
 async def test_bulk_topic_deletion_is_incomplete_if_one_of_the_topics_cannot_be_deleted(
-    admin: FakeAdmin, operator_of: Make, error: AdapterError | None, note: str
+    cluster: SimulatedCluster, operator_of: Make, error: AdapterError | None, note: str
 ) -> None:
-    with_orders(admin)
-    admin.put("others", ((1, 2),), topic_id=SECOND_ID)
-    delete = admin.delete
+    with_orders(cluster)
+    cluster.put("others", ((1, 2),), topic_id=SECOND_ID)
+    delete = cluster.admin.delete
 
     async def only_orders(spec: DeleteTopic, *, timeout_s: float, before_retry=None) -> ChangeResult:
         if spec.name == "orders":
@@ -63,7 +63,7 @@ async def test_bulk_topic_deletion_is_incomplete_if_one_of_the_topics_cannot_be_
             raise error
         return ChangeResult(44, "the policy says no")
 
-    admin.delete = only_orders  # type: ignore[method-assign]
+    cluster.admin.delete = only_orders  # type: ignore[method-assign]
     outcome = await run(operator_of, BOTH)
     assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, "Deleted 1 of 2 topics.")
     (actual,) = outcome.notes
@@ -79,15 +79,19 @@ async def test_bulk_topic_deletion_is_incomplete_if_one_of_the_topics_cannot_be_
     ],
 )
 async def test_acl_change_is_incomplete_if_one_acl_is_refused(
-    admin: FakeAdmin, operator_of: Make, change: CreateAcls | DeleteAcls, message: str, left: list[object]
+    cluster: SimulatedCluster,
+    operator_of: Make,
+    change: CreateAcls | DeleteAcls,
+    message: str,
+    left: list[object],
 ) -> None:
-    groups = with_groups(admin)
-    groups.refused = (ALTER,)
-    groups.rules = [READ, ALTER] if isinstance(change, DeleteAcls) else [READ]
+    with_groups(cluster)
+    cluster.rejected_acls = (ALTER,)
+    cluster.acls = [READ, ALTER] if isinstance(change, DeleteAcls) else [READ]
     outcome = await run(operator_of, change)
     assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, message)
     assert ALTER.text in outcome.notes[0]
-    assert groups.rules == left
+    assert cluster.acls == left
 
 
 RECORDS = DeleteRecords("orders", 5)
@@ -95,32 +99,30 @@ RECORDS = DeleteRecords("orders", 5)
 
 @pytest.mark.parametrize("why", ["it has no leader", "cannot reach broker 2"])
 async def test_delete_records_reports_a_partition_with_an_unreachable_leader_as_failed(
-    admin: FakeAdmin, operator_of: Make, why: str
+    cluster: SimulatedCluster, operator_of: Make, why: str
 ) -> None:
     """The leader became unavailable between planning and the request."""
-    with_orders(admin)
-    InMemoryCluster(admin)
+    with_orders(cluster)
     operator = operator_of()
     plan, later = [await operator.plan(replace(RECORDS, offset=offset)) for offset in (5, 7)]
     if why == "it has no leader":
-        admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
+        cluster.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     else:
-        admin.dead = {2}
+        cluster.dead = {2}
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.message.startswith(f"Deleted records in 1 of 2 partitions. Partition 1 failed: {why}")
-    admin.dead = {1, 2}
+    cluster.dead = {1, 2}
     with pytest.raises(NoResponseError, match=r"orders was not changed\. Partition 0 failed: "):
         await operator.apply(later, typed="orders")
 
 
 async def test_record_deletion_has_an_unknown_outcome_only_for_the_partition_with_a_lost_response(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin)
-    handler = admin.link.responses[ApiKey.DELETE_RECORDS]
-    admin.takes_effect = False
+    with_orders(cluster)
+    handler = cluster.serve
+    cluster.takes_effect = False
     requested: list[int] = []
 
     def respond(request: object) -> object:
@@ -130,7 +132,7 @@ async def test_record_deletion_has_an_unknown_outcome_only_for_the_partition_wit
             raise ConnectionLostError("it broke")
         return handler(request)
 
-    admin.link.set_handler(ApiKey.DELETE_RECORDS, respond)  # type: ignore[arg-type]
+    cluster.intercept(ApiKey.DELETE_RECORDS, respond)  # type: ignore[arg-type]
     with pytest.raises(
         UnknownOutcomeError,
         match=r"It is unknown whether records were deleted in partition 1\. Deleted records in 1 of 2 partitions",

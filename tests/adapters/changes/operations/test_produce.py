@@ -6,15 +6,19 @@ import os
 import re
 from collections.abc import AsyncIterator
 from pathlib import Path
-from unittest.mock import AsyncMock
+from typing import Any
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.produce import Produce, Records
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -23,10 +27,12 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, ProduceResult
-from tests.adapters.changes.examples import Given, with_orders
-from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
+from tests.adapters.changes.examples import Given
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import SECOND_ID
 
 TWO_WRITTEN = (
     "Wrote 2 records before the error. Lines 1 to 2 are stored. No later line is stored. "
@@ -41,17 +47,41 @@ INTERRUPTED = (
 
 class Producing:
     def __init__(self, directory: Path) -> None:
-        self.admin = FakeAdmin()
-        with_orders(self.admin)
-        self.writer = self.admin.writer_made
+        self.cluster = SimulatedCluster()
+        self.cluster.put("orders", ((1, 2), (2, 3)))
+        self.cluster.admin.writer = self._spied_writer
         self.audit = directory / "audit.jsonl"
         self.operator = ChangeExecutor(
-            self.admin, ConnectionConfig(), paths=ChangePaths(self.audit, directory)
+            self.cluster.admin, ConnectionConfig(), paths=ChangePaths(self.audit, directory)
         )
 
     async def write(self, records: Records) -> tuple[Produce, ChangeOutcome]:
         change = Produce("orders", records)
         return change, await self.operator.apply(await self.operator.plan(change))
+
+    async def _spied_writer(self, *arguments: Any) -> BufferedWriter:
+        self.writer = await BrokerAdmin.writer(self.cluster.admin, *arguments)
+        for name in ("flush", "close"):
+            setattr(self.writer, name, AsyncMock(wraps=getattr(self.writer, name)))
+        return self.writer
+
+    def calls(self, method: str) -> int:
+        return getattr(self.writer, method).await_count
+
+    @property
+    def stored(self) -> list[bytes]:
+        return [record.value for record in self.cluster.read("orders")]
+
+    def fail_after_two(self, error: AdapterError) -> Records:
+        """Return five records, of which the last three meet an error."""
+
+        async def records() -> AsyncIterator[NewRecords | None]:
+            yield NewRecords.of(numbered(2))
+            yield None
+            self.cluster.intercept(ApiKey.PRODUCE, Mock(side_effect=error))
+            yield NewRecords.of(numbered(5)[2:])
+
+        return records()
 
     def results(self) -> list[tuple[str, str]]:
         lines = map(json.loads, self.audit.read_text().splitlines())
@@ -64,7 +94,7 @@ def state(tmp_path: Path) -> Producing:
 
 
 def numbered(count: int) -> list[NewRecord]:
-    return [NewRecord(b"v", number=number) for number in range(1, count + 1)]
+    return [NewRecord(b"v", partition=0, number=number) for number in range(1, count + 1)]
 
 
 async def test_producing_many_records_writes_a_single_result_entry_to_the_audit_log(state: Producing) -> None:
@@ -73,23 +103,23 @@ async def test_producing_many_records_writes_a_single_result_entry_to_the_audit_
     assert change.tally.landed == {0: ProduceResult(1_200, 0, 1_199)}
     assert state.results() == [("done", "Wrote 1,200 records to orders.")]
     assert len(state.audit.read_text().splitlines()) == 2
-    assert state.writer.is_closed
+    assert state.calls("close") == 1
 
 
 async def test_buffered_records_are_flushed_while_the_producer_waits_for_input(state: Producing) -> None:
     first, second = numbered(2)
     await state.write(Given(None, first, None, second))
-    assert state.writer.flushes == 3
+    assert state.calls("flush") == 3
 
 
 async def test_produce_is_refused_for_a_missing_or_recreated_topic(state: Producing) -> None:
     with pytest.raises(RequestError, match="Topic gone does not exist"):
         await state.operator.plan(Produce("gone", Given(*numbered(1))))
     plan = await state.operator.plan(Produce("orders", Given(*numbered(1))))
-    state.admin.put("orders", ((1, 2),), topic_id=SECOND_ID)
+    state.cluster.put("orders", ((1, 2),), topic_id=SECOND_ID)
     with pytest.raises(RequestError, match="has been deleted and recreated"):
         await state.operator.apply(plan)
-    assert state.writer.stored == []
+    assert state.stored == []
 
 
 async def test_produce_stops_at_an_invalid_record_after_writing_the_earlier_records(state: Producing) -> None:
@@ -101,36 +131,36 @@ async def test_produce_stops_at_an_invalid_record_after_writing_the_earlier_reco
         == f"line 3: partition 2 does not exist: orders has 2 partitions (0 to 1). {TWO_WRITTEN}"
     )
     assert isinstance(change.tally.stopped_by, ConfigError)
-    assert state.writer.stored == records[:2]
+    assert state.stored == [b"v", b"v"]
     assert state.results() == [("incomplete", outcome.message)]
 
 
 async def test_produce_rejects_a_record_that_exceeds_the_max_record_size_option(
     state: Producing,
 ) -> None:
-    state.writer.largest_batch = None
+    state.cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     change = Produce("orders", Given(NewRecord(b"v" * 2_000, number=1)), largest_record=1_000)
     with pytest.raises(RequestError, match=r"2,070 bytes is too large: .* \(--max-record-size\)"):
         await state.operator.apply(await state.operator.plan(change))
-    assert state.writer.stored == []
+    assert state.stored == []
 
 
 async def test_produce_sends_a_large_compressible_record_if_the_topics_size_limit_is_unknown(
     state: Producing,
 ) -> None:
-    state.writer.largest_batch = None
+    state.cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     _, outcome = await state.write(Given(NewRecord(b"v" * (2 << 20))))
     assert outcome.is_done
 
 
 async def test_record_above_the_topic_size_limit_is_not_sent(state: Producing) -> None:
-    state.writer.largest_batch = 1_000
+    state.cluster.configs["orders"]["max.message.bytes"] = "1000"
     records = [*numbered(2), NewRecord(os.urandom(2_000), number=3), NewRecord(b"v", number=4)]
     message = rf"^line 3: a record of 2,070 bytes is too large.* at most 1,000 .*\. {re.escape(TWO_WRITTEN)}$"
     with pytest.raises(RequestError, match=message):
         await state.write(Given(*records))
-    assert state.writer.stored == records[:2]
-    assert state.writer.flushes == 1
+    assert state.stored == [b"v", b"v"]
+    assert state.calls("flush") == 1
     assert state.results()[0][0] == "refused"
 
 
@@ -145,35 +175,31 @@ async def test_record_above_the_topic_size_limit_is_not_sent(state: Producing) -
 async def test_produce_error_reports_how_many_records_were_written(
     state: Producing, error: AdapterError, ended: str
 ) -> None:
-    state.writer.fails_at = 3
-    state.writer.error = error
     with pytest.raises(type(error)) as caught:
-        await state.write(Given(*numbered(5)))
+        await state.write(state.fail_after_two(error))
     message = f"too large. {TWO_WRITTEN}"
     assert str(caught.value) == message
     assert state.results()[0][0] == ended
     assert state.results()[0][1].endswith(message)
-    assert state.writer.is_closed
+    assert state.calls("close") == 1
 
 
 async def test_produce_is_incomplete_if_the_broker_is_lost_midway(state: Producing) -> None:
-    state.writer.error = NoResponseError("broker 1: no answer")
-    state.writer.fails_at = 3
-    change, outcome = await state.write(Given(*numbered(5)))
+    error = NoResponseError("broker 1: no answer")
+    change, outcome = await state.write(state.fail_after_two(error))
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert change.tally.stopped_by is state.writer.error
+    assert change.tally.stopped_by is error
 
 
 async def test_produce_failure_before_the_first_record_is_audited_as_not_sent(state: Producing) -> None:
-    state.writer.error = NoResponseError("broker 1: no answer")
-    state.writer.fails_at = 0
+    state.cluster.intercept(ApiKey.INIT_PRODUCER_ID, Mock(side_effect=NoResponseError("broker 1: no answer")))
     with pytest.raises(NoResponseError, match="broker 1: no answer"):
         await state.write(Given(*numbered(5)))
     assert state.results() == [("not sent", "broker 1: no answer")]
 
 
 async def test_produce_plan_warns_of_partitions_without_a_leader(state: Producing) -> None:
-    state.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
+    state.cluster.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     plan = await state.operator.plan(Produce("orders", Given()))
     assert plan.warnings == ("1 of 2 partitions is offline (no leader).",)
     assert plan.command == "ktui produce orders"
@@ -195,7 +221,7 @@ async def test_interrupted_produce_reports_how_many_records_were_written(state: 
     task.cancel()
     with pytest.raises(asyncio.CancelledError):
         await task
-    assert state.writer.flushes == 1
+    assert state.calls("flush") == 1
     assert change.tally.records == 3
     assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, INTERRUPTED)
     assert state.results() == [("unknown", reports[-1].message)]
@@ -207,7 +233,7 @@ async def test_interrupted_produce_reports_how_many_records_were_written(state: 
 async def test_all_records_are_reported_as_written_if_the_producer_is_interrupted_while_closing(
     state: Producing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(state.writer, "close", AsyncMock(side_effect=asyncio.CancelledError))
+    monkeypatch.setattr(BufferedWriter, "close", AsyncMock(side_effect=asyncio.CancelledError))
     change = Produce("orders", Given(*numbered(3)))
     with pytest.raises(asyncio.CancelledError):
         await state.operator.apply(await state.operator.plan(change))

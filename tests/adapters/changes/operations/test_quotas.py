@@ -1,4 +1,4 @@
-"""Setting and deleting quotas on an in-memory cluster."""
+"""Setting and deleting quotas on a simulated cluster."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ from ktui.adapters.common.errors import (
 )
 from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_quotas import ALICE, InMemoryQuotas
+from tests.adapters.changes.scenarios import ALICE, with_quotas
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 Limits = Mapping[str, float | None]
 PRODUCER = "producer_byte_rate"
@@ -38,12 +38,12 @@ OF_ALICE = {"user": "alice"}
 
 
 @pytest.fixture
-def quotas(admin: FakeAdmin) -> InMemoryQuotas:
-    return InMemoryQuotas(admin)
+def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
+    return with_quotas(cluster)
 
 
 @pytest.fixture
-def operator(operator_of: Callable[..., ChangeExecutor], quotas: InMemoryQuotas) -> ChangeExecutor:
+def operator(operator_of: Callable[..., ChangeExecutor], cluster: SimulatedCluster) -> ChangeExecutor:
     return operator_of()
 
 
@@ -59,7 +59,7 @@ def change_from_command(plan: ChangePlan) -> Change:
 
 
 async def test_setting_quotas_applies_the_new_rates_and_audits_the_old_and_new_values(
-    operator: ChangeExecutor, quotas: InMemoryQuotas, paths: ChangePaths
+    operator: ChangeExecutor, cluster: SimulatedCluster, paths: ChangePaths
 ) -> None:
     requested: Limits = {PRODUCER: 20e6, CONSUMER: 5e6}
     plan = await operator.plan(SetQuota(OF_ALICE, requested))
@@ -72,10 +72,10 @@ async def test_setting_quotas_applies_the_new_rates_and_audits_the_old_and_new_v
         "--add-config producer_byte_rate=20000000,consumer_byte_rate=5000000"
     )
     await operator.validate(plan.change)
-    assert quotas.quotas[ALICE] == {PRODUCER: 5e6}
+    assert cluster.quotas[ALICE] == {PRODUCER: 5e6}
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.message == "Set quotas for user alice: producer rate 20 MB/s, consumer rate 5 MB/s."
-    assert quotas.quotas[ALICE] == requested
+    assert cluster.quotas[ALICE] == requested
     line = audit_lines(paths)[0]
     assert line["subject"] == {"kind": "quota", "names": ["user alice"]}
     assert line["parameters"] == {"limits": requested, "before": {PRODUCER: 5e6}}
@@ -107,7 +107,7 @@ async def test_quota_plan_explains_which_clients_are_affected(
 
 
 async def test_plan_for_a_default_quota_warns_that_a_more_specific_quota_takes_precedence(
-    operator: ChangeExecutor, quotas: InMemoryQuotas
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     plan = await operator.plan(SetQuota({"user": None}, {PRODUCER: 1e6}))
     assert "A more specific producer rate quota takes precedence: user alice (5 MB/s)." in plan.warnings
@@ -124,10 +124,10 @@ async def test_plan_for_a_default_quota_warns_that_a_more_specific_quota_takes_p
 
 
 async def test_quota_deletion_plan_names_the_default_quota_that_will_apply_instead(
-    operator: ChangeExecutor, quotas: InMemoryQuotas
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     assert (await operator.plan(DeleteQuota(OF_ALICE))).warnings == ("No other quota will apply.",)
-    quotas.quotas[("user", None),] = {PRODUCER: 1e6}
+    cluster.quotas[("user", None),] = {PRODUCER: 1e6}
     for change in (DeleteQuota(OF_ALICE), SetQuota(OF_ALICE, {PRODUCER: None})):
         plan = await operator.plan(change)
         assert (
@@ -137,21 +137,21 @@ async def test_quota_deletion_plan_names_the_default_quota_that_will_apply_inste
 
 
 async def test_delete_quota_removes_the_selected_keys_or_all_keys(
-    operator: ChangeExecutor, quotas: InMemoryQuotas
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    quotas.quotas[ALICE] = {PRODUCER: 5e6, CONSUMER: 1e6, REQUESTS: 12.5}
+    cluster.quotas[ALICE] = {PRODUCER: 5e6, CONSUMER: 1e6, REQUESTS: 12.5}
     plan = await operator.plan(DeleteQuota(OF_ALICE, keys=(CONSUMER,)))
     assert plan.facts == ("consumer rate   1 MB/s → none",)
     assert plan.command == "ktui quota delete --user alice --limit consumer-rate --confirm alice"
     assert change_from_command(plan) == DeleteQuota(OF_ALICE, keys=(CONSUMER,))
     await operator.apply(plan, typed="alice")
-    assert quotas.quotas[ALICE] == {PRODUCER: 5e6, REQUESTS: 12.5}
+    assert cluster.quotas[ALICE] == {PRODUCER: 5e6, REQUESTS: 12.5}
     plan = await operator.plan(DeleteQuota(OF_ALICE))
     assert plan.undo == "ktui quota set --user alice --producer-rate 5000000 --request-percentage 12.5"
     await operator.validate(DeleteQuota(OF_ALICE))
     outcome = await operator.apply(plan, typed="alice")
     assert outcome.message == "Deleted quotas for user alice: producer rate, request percentage."
-    assert quotas.quotas == {}
+    assert cluster.quotas == {}
     with pytest.raises(RequestError, match="it has no quotas"):
         await operator.plan(DeleteQuota(OF_ALICE))
 
@@ -183,10 +183,10 @@ async def test_invalid_quota_changes_are_rejected(
 
 
 async def test_denied_quota_change_names_the_required_permission(
-    operator: ChangeExecutor, quotas: InMemoryQuotas
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
-    quotas.errors[ApiKey.ALTER_CLIENT_QUOTAS] = (31, None)
+    cluster.reject(ApiKey.ALTER_CLIENT_QUOTAS, 31)
     with pytest.raises(
         AuthorizationError, match=r"user alice was not changed\. Requires AlterConfigs on Cluster"
     ):
@@ -194,54 +194,55 @@ async def test_denied_quota_change_names_the_required_permission(
 
 
 async def test_quota_change_succeeds_after_a_lost_response_only_if_the_new_value_is_read_back(
-    operator: ChangeExecutor, admin: FakeAdmin, quotas: InMemoryQuotas
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    admin.link.breaks = {ApiKey.ALTER_CLIENT_QUOTAS}
+    cluster.disconnects_after = {ApiKey.ALTER_CLIENT_QUOTAS}
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.state is OutcomeState.DONE
     assert "The connection was lost" in outcome.notes[0]
-    admin.takes_effect = False
+    cluster.takes_effect = False
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 2e6}))
     with pytest.raises(UnknownOutcomeError, match="unknown whether the quotas for user alice were changed"):
         await operator.apply(plan, typed="yes")
 
 
 async def test_quota_change_is_refused_if_the_quotas_changed_after_planning(
-    operator: ChangeExecutor, quotas: InMemoryQuotas
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     plan = await operator.plan(DeleteQuota(OF_ALICE))
-    quotas.quotas[ALICE] = {PRODUCER: 7e6}
+    cluster.quotas[ALICE] = {PRODUCER: 7e6}
     with pytest.raises(RequestError, match="quotas changed"):
         await operator.apply(plan, typed="alice")
-    assert quotas.quotas[ALICE] == {PRODUCER: 7e6}
+    assert cluster.quotas[ALICE] == {PRODUCER: 7e6}
 
 
 async def test_quota_change_has_an_unknown_outcome_if_the_response_has_no_entries(
-    operator: ChangeExecutor, admin: FakeAdmin, quotas: InMemoryQuotas
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    admin.link.set_handler(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
+    cluster.intercept(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     with pytest.raises(UnknownOutcomeError, match="unknown whether the quotas for user alice were changed"):
         await operator.apply(plan, typed="yes")
 
 
 async def test_quota_undo_command_preserves_a_previous_rate_of_long_max_value(
-    operator: ChangeExecutor, quotas: InMemoryQuotas
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    quotas.quotas[ALICE] = {PRODUCER: float(2**63 - 1)}
+    cluster.quotas[ALICE] = {PRODUCER: float(2**63 - 1)}
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     _, _, _, *words = shlex.split(plan.undo)
     again = ChangeCommand("x", "set-quota", "").make_context("x", words).params
     assert (
-        limits_from_values(parse_field_values(OPERATIONS_BY_NAME["set-quota"], again)) == quotas.quotas[ALICE]
+        limits_from_values(parse_field_values(OPERATIONS_BY_NAME["set-quota"], again))
+        == cluster.quotas[ALICE]
     )
 
 
 async def test_quota_change_reports_that_kafka_2_6_is_required_if_the_broker_is_older(
-    operator: ChangeExecutor, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    del admin.link.responses[ApiKey.DESCRIBE_CLIENT_QUOTAS]
+    cluster.disable(ApiKey.DESCRIBE_CLIENT_QUOTAS)
     with pytest.raises(NotSupportedError, match=r"requires Kafka 2\.6 or later"):
         await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
 

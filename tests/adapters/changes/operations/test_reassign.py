@@ -35,8 +35,8 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Move, PlacementPlan
 from tests.adapters.changes.audit_lines import audit_lines
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import SlowCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import kraft, partition, topic
 
 ORDERS = ("orders", 0)
@@ -45,13 +45,14 @@ RATE = 5_000
 
 
 @pytest.fixture
-def cluster(admin: FakeAdmin) -> SlowCluster:
-    with_orders(admin)
-    return SlowCluster(admin)
+def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
+    with_orders(cluster)
+    cluster.copies_slowly = True
+    return cluster
 
 
 @pytest.fixture
-def operator(operator_of: Callable[..., ChangeExecutor], cluster: SlowCluster) -> ChangeExecutor:
+def operator(operator_of: Callable[..., ChangeExecutor], cluster: SimulatedCluster) -> ChangeExecutor:
     return operator_of()
 
 
@@ -61,7 +62,7 @@ async def run(operator: ChangeExecutor, change: Change) -> ChangeOutcome:
 
 
 async def start_reassignments(
-    operator: ChangeExecutor, cluster: SlowCluster, *changes: Reassign
+    operator: ChangeExecutor, cluster: SimulatedCluster, *changes: Reassign
 ) -> list[asyncio.Task[ChangeOutcome]]:
     """Start the reassignments one after the other, because simultaneous starts would race."""
     tasks = []
@@ -73,53 +74,53 @@ async def start_reassignments(
 
 
 async def test_all_throttles_are_removed_after_two_concurrent_reassignments_finish(
-    operator: ChangeExecutor, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     moves = [Reassign({key: (2, 3)}, throttle=RATE) for key in (ORDERS, OTHERS)]
     tasks = [asyncio.create_task(run(operator, change)) for change in moves]
     while len(cluster.moving) < 2:  # noqa: ASYNC110 - a value of the double
         await asyncio.sleep(0.001)
-    poll_count = cluster.reassignment_polls
-    while cluster.reassignment_polls < poll_count + 4:  # noqa: ASYNC110 - both have seen the other
+    poll_count = cluster.count(ApiKey.LIST_PARTITION_REASSIGNMENTS)
+    while cluster.count(ApiKey.LIST_PARTITION_REASSIGNMENTS) < poll_count + 4:  # noqa: ASYNC110 - both have seen the other
         await asyncio.sleep(0.001)
     for key, task in zip((OTHERS, ORDERS), reversed(tasks), strict=True):
-        cluster.arrive(*key)
+        cluster.finish_reassignment(*key)
         assert (await task).is_done
     assert throttled(cluster) == set()
 
 
 async def test_reassignment_is_refused_if_the_partition_gained_a_replica_after_planning(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 1)}, waits=False))
-    admin.put("orders", ((1, 2, 3), (2, 3)))
+    cluster.put("orders", ((1, 2, 3), (2, 3)))
     with pytest.raises(RequestError, match="Nothing was reassigned: the replicas of orders-0 have changed"):
         await operator.apply(plan, typed="yes")
     assert not cluster.moving
 
 
-def throttled(cluster: SlowCluster) -> set[str]:
-    return {broker for broker, values in cluster.brokers.items() if values}
+def throttled(cluster: SimulatedCluster) -> set[str]:
+    return {broker for broker, values in cluster.broker_configs.items() if values}
 
 
 async def test_throttle_stays_set_when_one_reassignment_finishes_while_another_is_running(
-    operator: ChangeExecutor, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     moves = [Reassign({key: (2, 3)}, throttle=RATE) for key in (ORDERS, OTHERS)]
     long, short = await start_reassignments(operator, cluster, *moves)
-    cluster.arrive(*OTHERS)
+    cluster.finish_reassignment(*OTHERS)
     (note,) = (await short).notes
     assert "remains on broker 1, 2, 3, where other reassignments are in progress" in note
     assert throttled(cluster) == {"1", "2", "3"}
-    cluster.arrive(*ORDERS)
+    cluster.finish_reassignment(*ORDERS)
     assert (await long).is_done
     assert throttled(cluster) == set()
 
 
 async def test_reassignment_keeps_waiting_for_completion_during_a_brief_controller_outage(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
+    operator: ChangeExecutor, cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    handler = admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
+    handler = cluster.serve
     request_seen = asyncio.Event()
 
     def silent(_request: Any) -> Any:
@@ -127,17 +128,17 @@ async def test_reassignment_keeps_waiting_for_completion_during_a_brief_controll
         raise NoResponseError("broker 1: no answer")
 
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
-    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     await request_seen.wait()
     await asyncio.sleep(0.4)  # longer than the executor's wait policy
     assert not task.done()
-    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, handler)
-    cluster.arrive(*ORDERS)
+    cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, handler)
+    cluster.finish_reassignment(*ORDERS)
     assert (await task).is_done
 
     monkeypatch.setattr(completion, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
-    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(
         UnknownOutcomeError, match=r"stopped reporting its reassignments.*throttle stays in place"
     ):
@@ -146,22 +147,22 @@ async def test_reassignment_keeps_waiting_for_completion_during_a_brief_controll
 
 
 async def test_controller_outage_error_omits_throttle_advice_if_the_reassignment_is_unthrottled(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
+    operator: ChangeExecutor, cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def silent(_request: Any) -> Any:
         raise NoResponseError("broker 1: no answer")
 
     monkeypatch.setattr(completion, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}))
-    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(UnknownOutcomeError, match=r"The reassignments continue on the cluster\.$"):
         await task
 
 
 async def test_reassignment_plan_warns_that_the_new_throttle_replaces_an_existing_throttle(
-    operator: ChangeExecutor, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    cluster.brokers = {"1": {"leader.replication.throttled.rate": "777"}}
+    cluster.broker_configs = {"1": {"leader.replication.throttled.rate": "777"}}
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE))).warnings
     assert (
         "Broker 1 is already throttled to 777 B/s as leader. This throttle replaces the existing one."
@@ -173,9 +174,9 @@ async def test_reassignment_plan_warns_that_the_new_throttle_replaces_an_existin
 
 
 async def test_reassignment_plan_warns_about_replicas_that_stay_on_a_down_broker(
-    operator: ChangeExecutor, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    del admin.brokers[2]
+    cluster.brokers.remove(2)
     warnings = (await operator.plan(Reassign({ORDERS: (2,), OTHERS: (1,)}))).warnings
     assert "Broker 2 is down: replicas of 1 partition will stay there, out of sync." in warnings
     assert any(warning.startswith("Kafka might not complete those reassignments") for warning in warnings)
@@ -186,29 +187,29 @@ def silent(_request: Any) -> Any:
 
 
 async def test_reassignment_plan_warns_if_running_reassignments_cannot_be_listed(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings
     assert warnings[-1].startswith("It is unknown whether these partitions are already being reassigned")
-    cluster.brokers = {"1": {LEADER_RATE: "777"}}
+    cluster.broker_configs = {"1": {LEADER_RATE: "777"}}
     (warning,) = (await operator.plan(ClearThrottle())).warnings
     assert warning.startswith("Could not list the running reassignments")
 
 
 async def test_throttle_stays_set_after_a_reassignment_if_running_reassignments_cannot_be_listed(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
-    topics_named = admin.describe_topics
+    topics_named = cluster.admin.describe_topics
 
     async def final_read(names: Any) -> Any:
         """The reassignment has finished, and only the throttle remains."""
-        admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+        cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
         return await topics_named(names)
 
-    admin.describe_topics = final_read  # type: ignore[method-assign]
-    cluster.arrive(*ORDERS)
+    cluster.admin.describe_topics = final_read  # type: ignore[method-assign]
+    cluster.finish_reassignment(*ORDERS)
     outcome = await task
     assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
     assert "for other reassignments. To remove it, run: ktui partition reassign" in outcome.notes[0]
@@ -217,7 +218,7 @@ async def test_throttle_stays_set_after_a_reassignment_if_running_reassignments_
 
 @pytest.mark.parametrize(("throttle", "warns"), [(20, True), (20_000_000, False)])
 async def test_reassignment_plan_suggests_a_unit_suffix_if_the_throttle_is_implausibly_low(
-    operator: ChangeExecutor, cluster: SlowCluster, throttle: int, warns: bool
+    operator: ChangeExecutor, cluster: SimulatedCluster, throttle: int, warns: bool
 ) -> None:
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=throttle))).warnings
     text = "At 20 bytes per second, copying 1 GB takes 13,889 hours. For 20 MB per second, use 20M."
@@ -231,13 +232,13 @@ async def test_reassignment_plan_suggests_a_unit_suffix_if_the_throttle_is_impla
 )
 async def test_cancelling_reassignments_is_incomplete_if_the_controller_refuses_some_partitions(
     operator: ChangeExecutor,
-    cluster: SlowCluster,
+    cluster: SimulatedCluster,
     paths: ChangePaths,
     refused: set[tuple[str, int]],
     message: str,
 ) -> None:
     cluster.moving = {ORDERS: ((3,), (1,)), ("orders", 1): ((1,), (2,)), OTHERS: ((3,), (1,))}
-    cluster.kept = refused
+    cluster.uncancellable = refused
     outcome = await run(operator, CancelReassignment({"orders": (0, 1), "others": (0,)}))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert message in outcome.message
@@ -250,14 +251,14 @@ async def test_cancelling_reassignments_is_incomplete_if_the_controller_refuses_
     [(True, "Nothing was cancelled."), (False, "Cancelled the reassignment of 1 partition.")],
 )
 async def test_cancellation_reports_an_already_completed_reassignment_even_after_a_lost_response(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, message: str
+    operator: ChangeExecutor, cluster: SimulatedCluster, arrives: bool, message: str
 ) -> None:
     """The response to the cancellation is lost, and afterwards no reassignment is running."""
     moving = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}))
     plan = await operator.plan(CancelReassignment({"orders": (0,)}))
-    admin.link.breaks = {ApiKey.ALTER_PARTITION_REASSIGNMENTS}
+    cluster.disconnects_after = {ApiKey.ALTER_PARTITION_REASSIGNMENTS}
     if arrives:
-        cluster.arrive(*ORDERS)
+        cluster.finish_reassignment(*ORDERS)
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.message == message
     assert "connection was lost" in outcome.notes[0]
@@ -266,7 +267,7 @@ async def test_cancellation_reports_an_already_completed_reassignment_even_after
 
 
 async def test_reassignment_cancellation_skips_partitions_that_are_not_being_reassigned(
-    operator: ChangeExecutor, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     both = CancelReassignment({"orders": (0, 1), "others": (0,)})
     with pytest.raises(NothingToDoError, match="none of these partitions is being reassigned"):
@@ -280,30 +281,30 @@ async def test_reassignment_cancellation_skips_partitions_that_are_not_being_rea
 
 
 async def test_cancelling_reassignments_fails_if_the_controller_refuses_every_partition(
-    operator: ChangeExecutor, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
-    cluster.kept = {OTHERS}
+    cluster.uncancellable = {OTHERS}
     with pytest.raises(RequestError, match="others-0 was not cancelled"):
         await run(operator, CancelReassignment({"others": (0,)}))
 
 
 @pytest.mark.parametrize(("rates", "count"), [({LEADER_RATE: "777"}, 1), ({}, 0)])
 async def test_reassignment_cancellation_plan_mentions_a_throttle_only_if_one_is_set(
-    operator: ChangeExecutor, cluster: SlowCluster, rates: dict[str, str], count: int
+    operator: ChangeExecutor, cluster: SimulatedCluster, rates: dict[str, str], count: int
 ) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
-    cluster.brokers = {"1": rates}
+    cluster.broker_configs = {"1": rates}
     order, *warnings = (await operator.plan(CancelReassignment({"others": (0,)}))).warnings
     assert "1 partition may get another preferred leader" in order
     assert [warning.startswith("Broker 1 is throttled.") for warning in warnings] == [True] * count
 
 
 async def test_reassignment_is_incomplete_if_it_ends_with_the_replicas_unchanged(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 3)}))
-    admin.takes_effect = False
+    cluster.takes_effect = False
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.message == "Reassigned 0 partitions."
@@ -314,32 +315,32 @@ async def test_reassignment_is_incomplete_if_it_ends_with_the_replicas_unchanged
 
 
 async def test_topic_deleted_during_a_reassignment_is_not_counted_as_reassigned(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}))
-    del admin.topics["orders"], cluster.moving[ORDERS]
+    del cluster.topics["orders"], cluster.moving[ORDERS]
     outcome = await task
     assert outcome.message == "Reassigned 0 partitions."
     assert outcome.notes == ("orders-0 no longer exists, or you are not authorized to describe it.",)
 
 
 async def test_reassignment_outcome_is_unknown_if_assignments_are_unreadable(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
+    operator: ChangeExecutor, cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
 
     async def silent(_names: object) -> Any:
         raise NoResponseError("broker 1: no answer")
 
-    monkeypatch.setattr(admin, "describe_topics", silent)
-    cluster.arrive(*ORDERS)
+    monkeypatch.setattr(cluster.admin, "describe_topics", silent)
+    cluster.finish_reassignment(*ORDERS)
     with pytest.raises(UnknownOutcomeError, match="the current replica assignments cannot be read"):
         await task
     assert throttled(cluster) == set()
 
 
 async def test_message_after_an_interrupted_reassignment_mentions_the_throttle_and_rollback_file(
-    operator: ChangeExecutor, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     reports: list[ChangeProgress] = []
     plan = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE))
@@ -356,20 +357,20 @@ async def test_message_after_an_interrupted_reassignment_mentions_the_throttle_a
 
 
 async def test_reassignment_plan_warns_that_the_new_throttle_also_applies_to_running_reassignments(
-    operator: ChangeExecutor, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     first = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE, waits=False))
     await operator.apply(first, typed=first.confirmation.expected)
     second = Reassign({("orders", 1): (3, 2)}, throttle=RATE * 10)
     assert "share the new rate" in " ".join((await operator.plan(second)).warnings)
-    cluster.arrive(*ORDERS)
+    cluster.finish_reassignment(*ORDERS)
     assert "share the new rate" not in " ".join((await operator.plan(second)).warnings)
 
 
 async def test_previous_throttle_rate_is_reported_if_ktui_does_not_wait_for_the_reassignment_to_end(
-    operator: ChangeExecutor, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
-    cluster.brokers = {"2": {LEADER_RATE: "777"}}
+    cluster.broker_configs = {"2": {LEADER_RATE: "777"}}
     plan = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE, waits=False))
     outcome = await operator.apply(plan, typed=plan.confirmation.expected)
     assert isinstance(plan.change, Reassign)
@@ -555,7 +556,7 @@ async def test_unwritable_rollback_file_does_not_block_the_reassignment(operator
 
 async def test_partly_rejected_reassignment_is_incomplete(operator, cluster) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
-    cluster.kept = {OTHERS}
+    cluster.uncancellable = {OTHERS}
     outcome = await run(
         operator, Reassign(dict.fromkeys((ORDERS, ("orders", 1), OTHERS), (3, 2)), waits=False)
     )
@@ -564,10 +565,10 @@ async def test_partly_rejected_reassignment_is_incomplete(operator, cluster) -> 
 
 
 async def test_rejection_of_many_moves_reports_a_throttle_that_remains(
-    operator, cluster, admin, monkeypatch
+    operator, cluster, monkeypatch
 ) -> None:
-    admin.put("orders", ((2,),) * 300)
-    cluster.errors[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = (ErrorCode.INVALID_REPLICA_ASSIGNMENT, None)
+    cluster.put("orders", ((2,),) * 300)
+    cluster.reject(ApiKey.ALTER_PARTITION_REASSIGNMENTS, ErrorCode.INVALID_REPLICA_ASSIGNMENT)
     monkeypatch.setattr(
         reassign.ReassignmentThrottle, "remove", AsyncMock(return_value=Mock(notes=("Still throttled.",)))
     )
@@ -576,7 +577,7 @@ async def test_rejection_of_many_moves_reports_a_throttle_that_remains(
 
 
 async def test_only_the_partitions_that_arrived_count_as_reassigned(stage, monkeypatch) -> None:
-    stage.admin.put("orders", ((2,),) * 8)
+    stage.cluster.put("orders", ((2,),) * 8)
     misplaced = {("orders", index): (2,) for index in range(3)}
     monkeypatch.setattr(reassign, "wait_for_reassignments", AsyncMock(return_value=misplaced))
     monkeypatch.setattr(
@@ -587,10 +588,10 @@ async def test_only_the_partitions_that_arrived_count_as_reassigned(stage, monke
 
 
 @pytest.mark.parametrize("current", [(1,), (1, 2, 3), (2, 1)])
-async def test_any_change_of_replicas_outdates_the_plan(admin, current) -> None:
-    admin.put("orders", (current,))
+async def test_any_change_of_replicas_outdates_the_plan(cluster, current) -> None:
+    cluster.put("orders", (current,))
     with pytest.raises(RequestError, match="have changed"):
-        await reassign.check_replicas_unchanged(admin, {ORDERS: (1, 2)})
+        await reassign.check_replicas_unchanged(cluster.admin, {ORDERS: (1, 2)})
 
 
 @pytest.mark.parametrize(
@@ -602,22 +603,22 @@ async def test_missing_partition_or_broker_is_named(operator, moves, reason) -> 
         await operator.plan(Reassign(moves))
 
 
-async def test_plan_counts_only_the_partitions_on_a_down_broker(operator, admin) -> None:
-    del admin.brokers[1]
+async def test_plan_counts_only_the_partitions_on_a_down_broker(operator, cluster) -> None:
+    cluster.brokers.remove(1)
     plan = await operator.plan(Reassign({ORDERS: (2, 1), OTHERS: (2, 1), ("orders", 1): (2,)}))
     assert "Broker 1 is down: replicas of 2 partitions" in " ".join(plan.warnings)
 
 
 async def test_plan_ignores_the_throttles_of_other_brokers(operator, cluster) -> None:
-    cluster.brokers = {broker: {LEADER_RATE: "777"} for broker in "23"}
+    cluster.broker_configs = {broker: {LEADER_RATE: "777"} for broker in "23"}
     (warning,) = (
         text for text in (await operator.plan(Reassign({ORDERS: (2, 1)}))).warnings if "777" in text
     )
     assert warning.startswith("Broker 2 is throttled")
 
 
-async def test_rollback_omits_the_replicas_that_are_still_being_added(operator, cluster, admin) -> None:
-    admin.put("orders", ((1, 2, 3),))
+async def test_rollback_omits_the_replicas_that_are_still_being_added(operator, cluster) -> None:
+    cluster.put("orders", ((1, 2, 3),))
     cluster.moving = {ORDERS: ((3,), ())}
     change = (await operator.plan(MOVE)).change
     assert (change.original, reassign._kept_replicas(change)) == ({ORDERS: (1, 2)}, {})

@@ -15,8 +15,8 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import RequestError, UnknownOutcomeError
 from ktui.adapters.schemas.subjects import SubjectRegistry
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 OLD = {"type": "record", "name": "Order", "fields": []}
 NEW = {**OLD, "fields": [{"name": "shop", "type": "string"}]}
@@ -35,7 +35,9 @@ def stub() -> Iterator[StubRegistry]:
 @pytest.fixture
 def operator(tmp_path: Path) -> ChangeExecutor:
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return ChangeExecutor(FakeAdmin(), ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
+    return ChangeExecutor(
+        SimulatedCluster().admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01)
+    )
 
 
 def change(stub: StubRegistry, subject: str = "orders-value") -> RegisterSchema:

@@ -27,9 +27,8 @@ from ktui.adapters.common.request_errors import SimilarNameError
 from ktui.adapters.parsing.fields import ZonedTimestamp
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record, TimestampType
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
-from tests.adapters.changes.in_memory_groups import with_groups
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.adapters.changes.scenarios import with_groups
 
 FIRST = (("orders", (0,)),)
 LATEST = ResetOffsets("billing", ResetTarget.LATEST)
@@ -86,8 +85,8 @@ async def test_audit_log_has_a_value_only_for_targets_that_take_one(stage: Stage
 
 
 @pytest.mark.parametrize(("only", "refusals"), [((), 1), ((("others", None),), 0)])
-async def test_guards_see_the_topics_of_an_unplanned_reset(admin, operator_of, only, refusals) -> None:
-    with_groups(admin)
+async def test_guards_see_the_topics_of_an_unplanned_reset(cluster, operator_of, only, refusals) -> None:
+    with_groups(cluster)
     executor = operator_of(ConnectionConfig(protected_topics=("orders",)))
     assert len(await executor.refusals(replace(LATEST, only=only))) == refusals
 
@@ -102,7 +101,7 @@ async def test_guards_see_the_topics_of_an_unplanned_reset(admin, operator_of, o
     ],
 )
 async def test_plan_counts_the_partitions_that_it_does_not_list(stage: Stage, moving, staying, rest) -> None:
-    stage.admin.put("orders", ((0,),) * (moving + staying))
+    stage.cluster.put("orders", ((0,),) * (moving + staying))
     stage.offsets.update(
         {("orders", index): offset for index, offset in enumerate([3] * moving + [10] * staying)}
     )
@@ -118,7 +117,7 @@ async def test_plan_names_the_first_partitions_that_no_longer_exist(stage: Stage
 
 @pytest.mark.parametrize("only", [(), (("orders", None),)])
 async def test_shift_skips_and_names_the_partitions_without_an_offset(stage: Stage, only) -> None:
-    stage.admin.put("orders", ((1,),) * 9)
+    stage.cluster.put("orders", ((1,),) * 9)
     (warning,) = (await stage.plan(replace(SHIFT, only=only))).warnings
     assert re.findall(r"orders (\d)", warning) == list("23456")
     await stage.do(replace(SHIFT, only=only))
@@ -146,13 +145,13 @@ async def test_mistyped_group_is_refused_with_a_similar_name_and_the_way_to_crea
 
 @pytest.mark.parametrize(("shift", "clamped"), [(-4, ["0"]), (-3, []), (996, []), (997, ["1"])])
 async def test_plan_names_the_partitions_whose_target_is_out_of_range(stage: Stage, shift, clamped) -> None:
-    InMemoryCluster(stage.admin, end=1_000)
+    stage.cluster.fill(end=1_000)
     assert re.findall(r"orders (\d)", await stage.warnings(replace(SHIFT, value=shift))) == clamped
 
 
 @pytest.mark.parametrize("only", [(), FIRST])
 async def test_hidden_topics_matter_only_to_a_reset_of_all_topics(stage: Stage, only) -> None:
-    stage.groups.hidden = {"__consumer_offsets"}
+    stage.cluster.hidden = {"__consumer_offsets"}
     assert ("not authorized" in await stage.warnings(replace(LATEST, only=only))) == (not only)
 
 
@@ -188,7 +187,7 @@ def test_skip_needs_explicit_partitions(only) -> None:
 async def test_only_a_consumer_group_is_checked_for_clients_that_undo_the_reset(
     stage: Stage, monkeypatch, kind
 ) -> None:
-    stage.groups.types["billing"] = kind
+    stage.cluster.group_types["billing"] = kind
     monkeypatch.setattr(
         f"{OPERATION.__module__}.read_committers",
         AsyncMock(return_value=Committers(None, ("Still committing.",))),
@@ -198,10 +197,10 @@ async def test_only_a_consumer_group_is_checked_for_clients_that_undo_the_reset(
 
 @pytest.mark.parametrize("target", [499, 500, 501])
 async def test_share_group_proves_a_lost_reset_only_by_having_moved(stage: Stage, target) -> None:
-    InMemoryCluster(stage.admin, end=1_000)
-    stage.groups.types["billing"] = "share"
+    stage.cluster.fill(end=1_000)
+    stage.cluster.group_types["billing"] = "share"
     stage.offsets["orders", 0] = 500
-    stage.admin.link.breaks = {ApiKey.ALTER_SHARE_GROUP_OFFSETS}
+    stage.cluster.disconnects_after = {ApiKey.ALTER_SHARE_GROUP_OFFSETS}
     with pytest.raises(UnknownOutcomeError) if target == 500 else nullcontext():
         assert (await stage.do(ResetOffsets("billing", ResetTarget.OFFSET, target, FIRST))).is_done
 
@@ -216,7 +215,7 @@ def test_absolute_target_cannot_be_negative(aim) -> None:
 @pytest.mark.parametrize(("start", "is_outdated"), [(3, False), (4, False), (5, True)])
 async def test_plan_is_outdated_once_its_target_is_deleted(stage: Stage, start, is_outdated) -> None:
     plan = await stage.plan(SHIFT)
-    InMemoryCluster(stage.admin, first=start)
+    stage.cluster.fill(first=start)
     with pytest.raises(GuardError, match="orders 0 were deleted") if is_outdated else nullcontext():
         assert (await stage.operator.apply(replace(plan, is_reviewed=True), typed="yes")).is_done
 
@@ -233,7 +232,7 @@ async def test_only_a_missing_group_gets_advice_on_creating_it(stage: Stage, mon
 
 @pytest.mark.parametrize("only", [(), FIRST])
 async def test_lost_commit_is_proved_by_the_selected_partitions(stage: Stage, only) -> None:
-    stage.admin.link.breaks = {ApiKey.OFFSET_COMMIT}
+    stage.cluster.disconnects_after = {ApiKey.OFFSET_COMMIT}
     assert (await stage.do(replace(LATEST, only=only))).is_done
 
 
@@ -258,10 +257,10 @@ async def test_plan_is_outdated_if_an_offset_is_known_to_have_moved(
 
 
 async def test_partly_denied_reset_counts_the_offsets_and_names_the_permission(stage: Stage) -> None:
-    stage.admin.put("orders", ((1,),) * 8)
+    stage.cluster.put("orders", ((1,),) * 8)
     codes = [ErrorCode.TOPIC_AUTHORIZATION_FAILED] * 3 + [0] * 5
     rows = [{"partition_index": index, "error_code": code} for index, code in enumerate(codes)]
-    stage.admin.link.set_handler(
+    stage.cluster.intercept(
         ApiKey.OFFSET_COMMIT, lambda _: {"topics": [{"name": "orders", "partitions": rows}]}
     )
     outcome = await stage.do(replace(LATEST, only=(("orders", None),)))

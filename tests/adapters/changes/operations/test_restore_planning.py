@@ -12,13 +12,13 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations import restore_planning
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.restores.request import TIMESTAMP_TYPE, RestoreTopic
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AuthorizationError, ConfigError, NoResponseError
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
-from tests.adapters.changes.in_memory_quotas import InMemoryQuotas
 from tests.adapters.changes.operations.group_stage import MEMBER
+from tests.adapters.changes.scenarios import validated_creations
 from tests.support.backups import stored, write_backup
 from tests.support.decoded import decoded
 
@@ -74,9 +74,10 @@ async def test_new_topic_keeps_the_meaning_of_its_records(
 @pytest.mark.parametrize("exists", [False, True])
 @pytest.mark.parametrize(("groups", "factor"), [((), None), (("billing",), 2)])
 async def test_plan_describes_its_target(stage, plan_restore, exists, groups, factor) -> None:
-    InMemoryCluster(stage.admin, {"copy": FOREVER}, end=0)
+    stage.cluster.fill(end=0)
+    stage.cluster.configs |= {"copy": FOREVER}
     if exists:
-        stage.admin.put("copy", ((1,),))
+        stage.cluster.put("copy", ((1,),))
     source = {"cluster_id": "cluster-a" if exists else "source", "created_ms": 1_798_000_000_999}
     plan = await plan_restore(source, groups=groups, replication_factor=factor)
     requests = ["CreateTopics"] * (not exists) + ["Produce"] + ["OffsetCommit"] * len(groups)
@@ -96,9 +97,10 @@ async def test_plan_describes_its_target(stage, plan_restore, exists, groups, fa
 @pytest.mark.parametrize("exists", [False, True])
 async def test_remedy_for_a_conflict_depends_on_the_target(stage, plan_restore, exists) -> None:
     tiny = FOREVER | {"max.message.bytes": "1"}
-    InMemoryCluster(stage.admin, {"copy": tiny}, end=0)
+    stage.cluster.fill(end=0)
+    stage.cluster.configs |= {"copy": tiny}
     if exists:
-        stage.admin.put("copy", ((1,),))
+        stage.cluster.put("copy", ((1,),))
     (refusal,) = (await plan_restore(configs=tiny)).refusals
     assert ("config set" in refusal.message) == exists
 
@@ -109,37 +111,39 @@ async def test_remedy_for_a_conflict_depends_on_the_target(stage, plan_restore, 
 async def test_topic_that_would_reject_every_write_is_refused(
     stage, plan_restore, release, factor, refusals
 ) -> None:
-    stage.admin.release = release
+    stage.cluster.properties["min.insync.replicas"] = "2"
+    stage.cluster.release = release
     assert len((await plan_restore(replication_factor=factor)).refusals) == refusals
 
 
 @pytest.mark.parametrize("configs", [{}, {"new.config": "1"}])
 async def test_unknown_config_is_dropped_unless_the_user_gave_it(stage, plan_restore, configs) -> None:
     unknown = ChangeResult(ErrorCode.INVALID_CONFIG, "Unknown topic config name: new.config")
-    stage.admin.create = AsyncMock(side_effect=[unknown, ChangeResult()])
+    stage.cluster.admin.create = AsyncMock(side_effect=[unknown, ChangeResult()])
     kept = FOREVER | {"flush.ms": "1"}
     plan = await plan_restore({"configs": kept | {"new.config": "1"}}, configs=configs)
     assert (plan.change.target.create.configs, len(plan.refusals)) == (kept | configs, len(configs))
 
 
 async def test_every_active_group_is_a_refusal(stage, plan_restore) -> None:
-    stage.groups.offsets["other"] = {}
-    stage.groups.members = {"billing": [MEMBER], "other": [MEMBER]}
+    stage.cluster.groups["other"] = {}
+    stage.cluster.members = {"billing": [MEMBER], "other": [MEMBER]}
     assert len((await plan_restore(all_groups=True)).refusals) == 2
 
 
 async def test_invalid_or_denied_restore_has_no_plan(stage, plan_restore) -> None:
     with pytest.raises(ConfigError):
         await plan_restore(groups=("billing",), all_groups=True)
-    stage.admin.answer = ChangeResult(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    stage.cluster.reject(ApiKey.CREATE_TOPICS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     with pytest.raises(AuthorizationError):
         await plan_restore()
 
 
 @pytest.fixture
 def existing(stage) -> None:
-    InMemoryCluster(stage.admin, {"copy": FOREVER | {"flush.ms": "500"}}, end=0)
-    stage.admin.put("copy", ((1,),))
+    stage.cluster.fill(end=0)
+    stage.cluster.configs |= {"copy": FOREVER | {"flush.ms": "500"}}
+    stage.cluster.put("copy", ((1,),))
 
 
 @pytest.mark.parametrize("value", ["400", "500", "600"])
@@ -150,7 +154,7 @@ async def test_existing_topic_keeps_a_config_that_differs(existing, plan_restore
 
 
 async def test_topic_with_records_is_refused(stage, plan_restore) -> None:
-    stage.admin.put("copy", ((1,),))
+    stage.cluster.put("copy", ((1,),))
     (refusal,) = (await plan_restore()).refusals
     assert "not empty" in refusal.message
 
@@ -204,12 +208,15 @@ async def test_plan_names_the_source_cluster(plan_restore, cluster_id, shown) ->
 
 @pytest.mark.parametrize("code", [0, ErrorCode.POLICY_VIOLATION, ErrorCode.THROTTLING_QUOTA_EXCEEDED])
 async def test_plan_validates_one_partition_and_needs_no_verdict(stage, plan_restore, code) -> None:
-    stage.admin.answer = ChangeResult(code)
+    stage.cluster.reject(ApiKey.CREATE_TOPICS, code)
     partitions = [{"start": 0, "end": 1, "high_watermark": 1}] * 2
     plan = await plan_restore(
         {"partitions": partitions, "trailer": {"records": [1, 0], "source_bytes": [0, 0]}}
     )
-    assert ([one.partitions for one in stage.admin.dry_runs], plan.change.target.create.partitions) == (
+    assert (
+        [one.partitions for one in validated_creations(stage.cluster)],
+        plan.change.target.create.partitions,
+    ) == (
         [1],
         2,
     )
@@ -217,18 +224,21 @@ async def test_plan_validates_one_partition_and_needs_no_verdict(stage, plan_res
 
 
 async def test_compatible_server_gets_no_validation(stage, plan_restore) -> None:
-    stage.admin.mode = Mode.UNKNOWN
-    assert ("not validated" in str((await plan_restore()).warnings), stage.admin.dry_runs) == (True, [])
+    stage.cluster.mode = Mode.UNKNOWN
+    assert ("not validated" in str((await plan_restore()).warnings), validated_creations(stage.cluster)) == (
+        True,
+        [],
+    )
 
 
 @pytest.mark.parametrize(("release", "is_dropped"), [("3.0", False), ("3.1", True), ("3.2", True)])
 async def test_early_kraft_drops_unknown_configs_if_it_can_validate(
     stage, plan_restore, release, is_dropped
 ) -> None:
-    identity = replace(await stage.admin.identity(), mode=Mode.KRAFT, release=release)
-    stage.admin.identity = AsyncMock(return_value=identity)
+    identity = replace(await stage.cluster.admin.identity(), mode=Mode.KRAFT, release=release)
+    stage.cluster.admin.identity = AsyncMock(return_value=identity)
     unknown = ChangeResult(ErrorCode.INVALID_CONFIG, "Unknown topic config name: new.config")
-    stage.admin.create = AsyncMock(side_effect=[unknown, ChangeResult()])
+    stage.cluster.admin.create = AsyncMock(side_effect=[unknown, ChangeResult()])
     plan = await plan_restore({"configs": FOREVER | {"new.config": "1"}})
     assert ("new.config" not in plan.change.target.create.configs) is is_dropped
 
@@ -237,10 +247,10 @@ async def test_early_kraft_drops_unknown_configs_if_it_can_validate(
 async def test_preview_validates_all_partitions_unless_a_quota_applies(
     stage, plan_restore, has_quota
 ) -> None:
-    InMemoryQuotas(stage.admin, {(("user", None),): {"controller_mutation_rate": 1.0}} if has_quota else {})
-    stage.admin.answer = ChangeResult(ErrorCode.POLICY_VIOLATION)
+    stage.cluster.quotas = {(("user", None),): {"controller_mutation_rate": 1.0}} if has_quota else {}
+    stage.cluster.reject(ApiKey.CREATE_TOPICS, ErrorCode.POLICY_VIOLATION)
     partitions = [{"start": 0, "end": 1, "high_watermark": 1}] * 2
     backup = {"partitions": partitions, "trailer": {"records": [1, 0], "source_bytes": [0, 0]}}
     plan = await plan_restore(backup, is_preview=True)
-    assert [one.partitions for one in stage.admin.dry_runs] == [1 if has_quota else 2]
+    assert [one.partitions for one in validated_creations(stage.cluster)] == [1 if has_quota else 2]
     assert bool(plan.refusals) is not has_quota

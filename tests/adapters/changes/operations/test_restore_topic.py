@@ -62,17 +62,17 @@ async def test_only_restoring_groups_needs_read_permission(tmp_path, all_groups)
 
 async def test_group_must_still_be_inactive(stage, tmp_path) -> None:
     change = await verified(tmp_path, all_groups=True)
-    stage.groups.members["billing"] = [MEMBER]
+    stage.cluster.members["billing"] = [MEMBER]
     with pytest.raises(RequestError, match="Cannot restore group billing"):
-        await OPERATION.recheck(stage.admin, change)
+        await OPERATION.recheck(stage.cluster.admin, change)
 
 
 @pytest.mark.parametrize("size", [0, 100_000])
-async def test_file_must_not_change_after_it_was_verified(admin, tmp_path, size) -> None:
+async def test_file_must_not_change_after_it_was_verified(cluster, tmp_path, size) -> None:
     change = await verified(tmp_path)
     change.file.write_bytes(bytes(size))
     with pytest.raises(GuardError, match="has changed"):
-        await OPERATION.recheck(admin, change)
+        await OPERATION.recheck(cluster.admin, change)
 
 
 @pytest.mark.parametrize(("point", "warns"), [(ChangeStage.CHECKING, False), (ChangeStage.WAITING, True)])

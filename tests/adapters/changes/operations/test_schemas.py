@@ -22,7 +22,6 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, ConnectionLostError, RequestError, UnknownOutcomeError
 from ktui.adapters.records.decoding.registry_client import RegistryError
 from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
-from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.pauses import record_pauses
 from tests.adapters.schemas.stateful_registry import (
     APICURIO,
@@ -34,6 +33,7 @@ from tests.adapters.schemas.stateful_registry import (
     Release,
     StatefulRegistry,
 )
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 EVERY = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 
@@ -60,7 +60,9 @@ def registry(server: StatefulRegistry) -> SubjectRegistry:
 @pytest.fixture
 def operator(tmp_path: Path) -> ChangeExecutor:
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return ChangeExecutor(FakeAdmin(), ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
+    return ChangeExecutor(
+        SimulatedCluster().admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01)
+    )
 
 
 async def delete(operator: ChangeExecutor, change: DeleteSchema) -> str:
@@ -184,7 +186,9 @@ async def test_subject_deletion_is_refused_if_the_subject_belongs_to_a_protected
 ) -> None:
     server.add(subject, '"int"')
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = ChangeExecutor(FakeAdmin(), ConnectionConfig(protected_topics=("payments",)), paths=paths)
+    operator = ChangeExecutor(
+        SimulatedCluster().admin, ConnectionConfig(protected_topics=("payments",)), paths=paths
+    )
     plan = await operator.plan(DeleteSchema(registry, subject))
     assert [refusal.guard for refusal in plan.refusals] == ["protected"]
 
@@ -276,7 +280,9 @@ async def test_global_compatibility_plan_warns_that_subjects_of_protected_topics
     registry: SubjectRegistry, tmp_path: Path
 ) -> None:
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = ChangeExecutor(FakeAdmin(), ConnectionConfig(protected_topics=("pay*", "audit")), paths=paths)
+    operator = ChangeExecutor(
+        SimulatedCluster().admin, ConnectionConfig(protected_topics=("pay*", "audit")), paths=paths
+    )
     (warning,) = (await operator.plan(SetCompatibility(registry, None, "FULL"))).warnings
     assert warning.startswith("This also applies to subjects of protected topics (pay*, audit)")
 

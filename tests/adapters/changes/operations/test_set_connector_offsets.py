@@ -35,13 +35,13 @@ def test_connector_must_still_be_stopped() -> None:
 @pytest.fixture
 def worker(stage) -> FakeWorker:
     worker = FakeWorker()
-    worker.reset_for(stage.admin, decoded("STOPPED"))
+    worker.reset_for(stage.cluster, decoded("STOPPED"))
     return worker
 
 
 @pytest.mark.parametrize("state", ["RUNNING", "UNASSIGNED"])
 async def test_no_other_state_counts_as_stopped(stage, worker, state) -> None:
-    worker.reset_for(stage.admin, state)
+    worker.reset_for(stage.cluster, state)
     change = ResetConnectorOffsets(worker, "sink")
     with pytest.raises(RequestError, match="Stop it first"):
         await stage.plan(change)

@@ -17,21 +17,19 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import phases
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_incidents import InMemoryLoggers
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 ALTER = ApiKey.INCREMENTAL_ALTER_CONFIGS
 REQUESTS = "kafka.request.logger"
 FOR_AN_HOUR = SetLogLevel(1, REQUESTS, "DEBUG", 3_600_000)
 
 
-class Cluster:
-    def __init__(self, admin: FakeAdmin, paths: ChangePaths) -> None:
-        self.admin = admin
-        self.loggers = InMemoryLoggers(admin)
+class Stage:
+    def __init__(self, cluster: SimulatedCluster, paths: ChangePaths) -> None:
+        self.cluster = cluster
         self.lock = WriteLock(is_locked=False)
         self.executor = ChangeExecutor(
-            admin,
+            cluster.admin,
             ConnectionConfig(),
             lock=self.lock,
             paths=paths,
@@ -47,110 +45,110 @@ class Cluster:
 
 
 @pytest.fixture
-def fake(admin: FakeAdmin, paths: ChangePaths) -> Cluster:
-    return Cluster(admin, paths)
+def stage(cluster: SimulatedCluster, paths: ChangePaths) -> Stage:
+    return Stage(cluster, paths)
 
 
 @pytest.mark.parametrize("logger", [REQUESTS, "kafka.log", "root"])
 async def test_previous_log_level_is_restored_when_a_temporary_level_expires(
-    fake: Cluster, paths: ChangePaths, logger: str
+    stage: Stage, paths: ChangePaths, logger: str
 ) -> None:
-    before = dict(fake.loggers.levels)
-    await fake.set(SetLogLevel(1, logger, "DEBUG", duration_ms=1))
-    message, is_failure = await fake.reports.get()
+    before = dict(stage.cluster.loggers)
+    await stage.set(SetLogLevel(1, logger, "DEBUG", duration_ms=1))
+    message, is_failure = await stage.reports.get()
     assert (message.split()[0], is_failure) == ("Restored", False)
-    assert (fake.loggers.levels, fake.timers.pending) == (before, {})
+    assert (stage.cluster.loggers, stage.timers.pending) == (before, {})
     assert phases(paths) == [("intent", None), ("result", "done")] * 2
 
 
 async def test_temporary_log_level_is_reverted_on_exit_even_if_the_cluster_is_locked_against_changes(
-    fake: Cluster,
+    stage: Stage,
 ) -> None:
-    await fake.set(FOR_AN_HOUR)
-    assert fake.loggers.levels[REQUESTS] == "DEBUG"
-    fake.lock.lock()
-    await fake.timers.finish()
-    assert fake.loggers.levels[REQUESTS] == "WARN"
-    assert fake.lock.is_locked
+    await stage.set(FOR_AN_HOUR)
+    assert stage.cluster.loggers[REQUESTS] == "DEBUG"
+    stage.lock.lock()
+    await stage.timers.finish()
+    assert stage.cluster.loggers[REQUESTS] == "WARN"
+    assert stage.lock.is_locked
 
 
 @pytest.mark.parametrize("environment", ["production", None])
 async def test_plan_says_that_a_temporary_log_level_is_reverted_even_if_the_cluster_is_locked_again(
-    fake: Cluster, paths: ChangePaths, environment: str | None
+    stage: Stage, paths: ChangePaths, environment: str | None
 ) -> None:
-    executor = ChangeExecutor(fake.admin, ConnectionConfig(environment=environment), paths=paths)
+    executor = ChangeExecutor(stage.cluster.admin, ConnectionConfig(environment=environment), paths=paths)
     plan = await executor.plan(FOR_AN_HOUR)
     assert ("even if changes are locked again" in plan.facts[-1]) == (environment is not None)
 
 
 async def test_temporary_log_level_is_not_reverted_if_someone_else_has_since_changed_the_level(
-    fake: Cluster,
+    stage: Stage,
 ) -> None:
-    await fake.set(FOR_AN_HOUR)
-    fake.loggers.levels[REQUESTS] = "ERROR"
-    await fake.timers.finish()
-    assert fake.loggers.levels[REQUESTS] == "ERROR"
-    assert (await fake.reports.get())[0].startswith(f"Left {REQUESTS} on broker 1 at ERROR")
+    await stage.set(FOR_AN_HOUR)
+    stage.cluster.loggers[REQUESTS] = "ERROR"
+    await stage.timers.finish()
+    assert stage.cluster.loggers[REQUESTS] == "ERROR"
+    assert (await stage.reports.get())[0].startswith(f"Left {REQUESTS} on broker 1 at ERROR")
 
 
-async def test_temporary_log_level_is_not_reverted_if_the_cluster_id_has_changed(fake: Cluster) -> None:
-    await fake.set(FOR_AN_HOUR)
-    fake.admin.cluster_id = "cluster-b"
-    await fake.timers.finish()
-    assert fake.loggers.levels[REQUESTS] == "DEBUG"
-    assert (await fake.reports.get())[1]
+async def test_temporary_log_level_is_not_reverted_if_the_cluster_id_has_changed(stage: Stage) -> None:
+    await stage.set(FOR_AN_HOUR)
+    stage.cluster.cluster_id = "cluster-b"
+    await stage.timers.finish()
+    assert stage.cluster.loggers[REQUESTS] == "DEBUG"
+    assert (await stage.reports.get())[1]
 
 
 async def test_reverting_a_temporary_log_level_is_retried_after_a_failure(
-    fake: Cluster, monkeypatch: pytest.MonkeyPatch
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(timers_module, "RETRY_INTERVAL_S", 0.01)
-    await fake.set(FOR_AN_HOUR)
-    fake.admin.dead = {1}
-    await fake.set(SetLogLevel(2, "kafka.log", "TRACE", duration_ms=1))
-    assert not (await fake.reports.get())[1]
-    fake.admin.dead = set()
-    fake.admin.on_change = lambda: fake.loggers.errors.update({ALTER: (31, None)})
-    await fake.set(SetLogLevel(1, "root", "ERROR", duration_ms=1))
-    message, is_failure = await fake.reports.get()
+    await stage.set(FOR_AN_HOUR)
+    stage.cluster.dead = {1}
+    await stage.set(SetLogLevel(2, "kafka.log", "TRACE", duration_ms=1))
+    assert not (await stage.reports.get())[1]
+    stage.cluster.dead = set()
+    stage.cluster.on_change = lambda: stage.cluster.reject(ALTER, 31)
+    await stage.set(SetLogLevel(1, "root", "ERROR", duration_ms=1))
+    message, is_failure = await stage.reports.get()
     assert is_failure
     assert message.endswith("To restore it, run: ktui broker log-level 1 root INFO")
-    fake.admin.on_change = None
-    fake.loggers.errors = {}
-    assert await fake.reports.get() == ("Restored root on broker 1 to INFO.", False)
-    await fake.timers.finish()
+    stage.cluster.on_change = None
+    stage.cluster.restore()
+    assert await stage.reports.get() == ("Restored root on broker 1 to INFO.", False)
+    await stage.timers.finish()
 
 
 async def test_temporary_log_level_is_reverted_even_if_setting_it_had_an_unknown_outcome(
-    fake: Cluster,
+    stage: Stage,
 ) -> None:
-    plan = await fake.executor.plan(FOR_AN_HOUR)
-    fake.admin.link.breaks = {ALTER, ApiKey.DESCRIBE_CONFIGS}
+    plan = await stage.executor.plan(FOR_AN_HOUR)
+    stage.cluster.disconnects_after = {ALTER, ApiKey.DESCRIBE_CONFIGS}
     with pytest.raises(AdapterError, match="unknown"):
-        await fake.executor.apply(plan, typed="yes")
-    fake.admin.link.breaks = set()
-    await fake.timers.finish()
-    assert fake.loggers.levels[REQUESTS] == "WARN"
+        await stage.executor.apply(plan, typed="yes")
+    stage.cluster.disconnects_after = set()
+    await stage.timers.finish()
+    assert stage.cluster.loggers[REQUESTS] == "WARN"
 
 
 async def test_making_a_temporary_log_level_permanent_cancels_the_scheduled_revert(
-    fake: Cluster,
+    stage: Stage,
 ) -> None:
-    await fake.set(FOR_AN_HOUR)
-    fake.loggers.errors = {ALTER: (31, None)}
+    await stage.set(FOR_AN_HOUR)
+    stage.cluster.reject(ALTER, 31)
     with pytest.raises(RequestError):
-        await fake.set(replace(FOR_AN_HOUR, level="TRACE"))
-    assert [timer.change.level for timer in fake.timers.pending.values()] == ["DEBUG"]
-    fake.loggers.errors = {}
-    await fake.set(replace(FOR_AN_HOUR, duration_ms=None))
-    await fake.timers.finish()
-    assert fake.loggers.levels[REQUESTS] == "DEBUG"
+        await stage.set(replace(FOR_AN_HOUR, level="TRACE"))
+    assert [timer.change.level for timer in stage.timers.pending.values()] == ["DEBUG"]
+    stage.cluster.restore()
+    await stage.set(replace(FOR_AN_HOUR, duration_ms=None))
+    await stage.timers.finish()
+    assert stage.cluster.loggers[REQUESTS] == "DEBUG"
 
 
 async def test_impossible_log_level_change_is_refused_with_the_reason(
-    fake: Cluster,
+    stage: Stage,
 ) -> None:
-    fake.loggers.levels["silent"] = "OFF"
+    stage.cluster.loggers["silent"] = "OFF"
     for change, error, text in (
         (SetLogLevel(1, "log", "DEBUG"), RequestError, "Did you mean kafka.log"),
         (SetLogLevel(1, "unused", "DEBUG"), RequestError, "no logger named unused.*Log4j"),
@@ -159,5 +157,5 @@ async def test_impossible_log_level_change_is_refused_with_the_reason(
         (SetLogLevel(1, "root", "INFO", 1_000), NothingToDoError, "already at INFO"),
     ):
         with pytest.raises(error, match=text):
-            await fake.set(change)
-    assert fake.admin.link.changes == []
+            await stage.set(change)
+    assert stage.cluster.changes == []

@@ -18,15 +18,14 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import RequestError, UnknownOutcomeError
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import kraft, partition, topic
 
 
 async def test_zookeeper_cluster_has_no_registration_to_remove() -> None:
     change = UnregisterBroker(9)
     with pytest.raises(RequestError, match="ZooKeeper"):
-        await operation_for(change).recheck(FakeAdmin(Mode.ZOOKEEPER), change)
+        await operation_for(change).recheck(SimulatedCluster(mode=Mode.ZOOKEEPER).admin, change)
 
 
 def test_only_the_offline_partitions_of_the_broker_are_named() -> None:
@@ -49,26 +48,26 @@ async def test_broker_must_be_registered_and_down(stage, broker, code) -> None:
 
 @pytest.mark.parametrize("takes_effect", [False, True])
 async def test_outcome_follows_the_registration(stage, takes_effect) -> None:
-    InMemoryCluster(stage.admin).registered.add(1_001)
-    stage.admin.takes_effect = takes_effect
+    stage.cluster.fenced.add(1_001)
+    stage.cluster.takes_effect = takes_effect
     outcome = await stage.operator.apply(await stage.plan(UnregisterBroker(1_001)), typed="1001")
     assert outcome.is_done is takes_effect
 
 
 @pytest.mark.parametrize("is_lost", [False, True])
 async def test_response_is_the_only_evidence_before_kafka_4(stage, is_lost) -> None:
-    stage.admin.release = "3.9"
-    stage.admin.link.breaks = {ApiKey.UNREGISTER_BROKER} if is_lost else set()
+    stage.cluster.release = "3.9"
+    stage.cluster.disconnects_after = {ApiKey.UNREGISTER_BROKER} if is_lost else set()
     with pytest.raises(UnknownOutcomeError) if is_lost else nullcontext():
         assert (await stage.do(UnregisterBroker(9))).is_done
 
 
 @pytest.mark.parametrize("release", ["3.9", "4.4"])
 async def test_polling_stops_once_there_is_nothing_more_to_learn(stage, release) -> None:
-    stage.admin.on_change = stage.admin.link.sent.clear
-    stage.admin.release = release
+    stage.cluster.on_change = stage.cluster.log.clear
+    stage.cluster.release = release
     await stage.do(UnregisterBroker(9))
-    assert [api for api, _ in stage.admin.link.sent].count(ApiKey.DESCRIBE_CLUSTER) == 1
+    assert [api for api, _ in stage.cluster.requests].count(ApiKey.DESCRIBE_CLUSTER) == 1
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Creating SCRAM users, changing their passwords and deleting them, on an in-memory cluster."""
+"""Creating SCRAM users, changing their passwords and deleting them, on a simulated cluster."""
 
 from __future__ import annotations
 
@@ -16,15 +16,15 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
-    ConnectionLostError,
     NotSupportedError,
     RequestError,
     UnknownOutcomeError,
 )
 from ktui.adapters.common.secret import Secret
 from tests.adapters.changes.audit_lines import Make, audit_lines
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_users import NEW, OLD, InMemoryUsers, with_users
+from tests.adapters.changes.scenarios import with_users
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.users import NEW, OLD
 
 ALTER = ApiKey.ALTER_USER_SCRAM_CREDENTIALS
 BOTH = ("SCRAM-SHA-256", "SCRAM-SHA-512")
@@ -33,9 +33,9 @@ BOB = SetUser("bob", password=Secret(NEW))
 
 
 @pytest.fixture
-def users(admin: FakeAdmin) -> InMemoryUsers:
+def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
     """Return users in which `ann` has a SCRAM-SHA-256 password."""
-    return with_users(admin)
+    return with_users(cluster)
 
 
 @pytest.fixture
@@ -49,7 +49,7 @@ async def plan_and_apply(operator: ChangeExecutor, change: Change) -> ChangeOutc
 
 
 async def test_new_scram_user_is_created_with_scram_sha_512(
-    users: InMemoryUsers, operator: ChangeExecutor
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(BOB)
     assert plan.facts == ("SCRAM-SHA-512   new, 4,096 iterations",)
@@ -57,11 +57,11 @@ async def test_new_scram_user_is_created_with_scram_sha_512(
     assert plan.undo == "ktui user delete bob --confirm bob"
     outcome = await operator.apply(plan, typed="yes")
     assert (outcome.state, outcome.message) == (OutcomeState.DONE, "Created user bob.")
-    assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
+    assert cluster.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
 
 
 async def test_scram_password_change_keeps_the_users_mechanism_and_iteration_count(
-    users: InMemoryUsers, operator: ChangeExecutor
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(ANN)
     assert plan.facts == ("SCRAM-SHA-256   password replaced, 8,192 iterations (unchanged)",)
@@ -72,11 +72,11 @@ async def test_scram_password_change_keeps_the_users_mechanism_and_iteration_cou
     assert "cannot be read" in plan.undo
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.message == "Set the password of ann."
-    assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
+    assert cluster.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
 
 
 async def test_plan_warns_that_the_old_password_still_works_with_another_mechanism(
-    users: InMemoryUsers, operator: ChangeExecutor
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(replace(ANN, mechanisms=("SCRAM-SHA-512",), iterations=5000))
     assert plan.facts == ("SCRAM-SHA-512   new, 5,000 iterations",)
@@ -84,13 +84,13 @@ async def test_plan_warns_that_the_old_password_still_works_with_another_mechani
     assert plan.undo == "ktui user delete ann --mechanism SCRAM-SHA-512 --confirm ann"
     assert plan.command == "ktui user set ann --mechanism SCRAM-SHA-512 --iterations 5000"
     await operator.apply(plan, typed="yes")
-    assert users.users["ann"] == {"SCRAM-SHA-256": (8192, OLD), "SCRAM-SHA-512": (5000, NEW)}
+    assert cluster.users["ann"] == {"SCRAM-SHA-256": (8192, OLD), "SCRAM-SHA-512": (5000, NEW)}
 
 
 async def test_plan_warns_if_ktui_is_authenticated_as_the_scram_user_being_changed(
-    users: InMemoryUsers, admin: FakeAdmin
+    cluster: SimulatedCluster,
 ) -> None:
-    operator = ChangeExecutor(admin, ConnectionConfig(), principal="User:ann")
+    operator = ChangeExecutor(cluster.admin, ConnectionConfig(), principal="User:ann")
     for change in (ANN, DeleteUser("ann")):
         assert any(
             "ktui itself is authenticated as this user" in one
@@ -99,11 +99,11 @@ async def test_plan_warns_if_ktui_is_authenticated_as_the_scram_user_being_chang
 
 
 async def test_scram_password_does_not_leak_into_the_plan_or_the_audit_log(
-    users: InMemoryUsers, operator: ChangeExecutor, paths: ChangePaths
+    cluster: SimulatedCluster, operator: ChangeExecutor, paths: ChangePaths
 ) -> None:
     plan = await operator.plan(ANN)
     await operator.apply(plan, typed="yes")
-    assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
+    assert cluster.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
     assert NEW not in f"{plan!r} {plan.command} {plan.kafka_command} {paths.audit.read_text()}"
     assert audit_lines(paths)[0]["parameters"] == {
         "before": {"SCRAM-SHA-256": 8192},
@@ -112,20 +112,20 @@ async def test_scram_password_does_not_leak_into_the_plan_or_the_audit_log(
 
 
 async def test_each_scram_mechanism_is_sent_in_a_separate_request(
-    users: InMemoryUsers, operator: ChangeExecutor
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
     """KRaft rejects two alterations for the same user in one request."""
     await plan_and_apply(operator, replace(BOB, mechanisms=BOTH))
-    assert users.users["bob"] == dict.fromkeys(BOTH, (4096, NEW))
+    assert cluster.users["bob"] == dict.fromkeys(BOTH, (4096, NEW))
     outcome = await plan_and_apply(operator, DeleteUser("bob"))
     assert outcome.message == "Deleted user bob."
-    assert [api for api, _ in users.admin.link.changes] == [ALTER] * 4
+    assert [api for api, _ in cluster.changes] == [ALTER] * 4
 
 
 async def test_scram_user_creation_is_incomplete_if_the_broker_rejects_one_of_two_mechanisms(
-    users: InMemoryUsers, operator: ChangeExecutor
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
-    users.refused = "SCRAM-SHA-512"
+    cluster.rejected_mechanism = "SCRAM-SHA-512"
     outcome = await plan_and_apply(operator, replace(BOB, mechanisms=BOTH))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.notes == ("SCRAM-SHA-512: bob was not changed: unacceptable credential.",)
@@ -134,7 +134,7 @@ async def test_scram_user_creation_is_incomplete_if_the_broker_rejects_one_of_tw
 
 
 async def test_scram_user_deletion_removes_all_credentials_unless_a_mechanism_is_specified(
-    users: InMemoryUsers, operator: ChangeExecutor
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
     await plan_and_apply(operator, replace(ANN, mechanisms=BOTH))
     plan = await operator.plan(DeleteUser("ann", ("SCRAM-SHA-256",)))
@@ -145,7 +145,7 @@ async def test_scram_user_deletion_removes_all_credentials_unless_a_mechanism_is
     outcome = await operator.apply(plan, typed="ann")
     assert outcome.message == "ann now has only SCRAM-SHA-512 credentials."
     await plan_and_apply(operator, DeleteUser("ann"))
-    assert users.users == {}
+    assert cluster.users == {}
 
 
 @pytest.mark.parametrize(
@@ -157,7 +157,7 @@ async def test_scram_user_deletion_removes_all_credentials_unless_a_mechanism_is
     ],
 )
 async def test_deleting_a_missing_user_or_mechanism_is_refused(
-    users: InMemoryUsers, operator: ChangeExecutor, change: Change, why: str
+    cluster: SimulatedCluster, operator: ChangeExecutor, change: Change, why: str
 ) -> None:
     with pytest.raises(RequestError) as caught:
         await operator.plan(change)
@@ -166,31 +166,31 @@ async def test_deleting_a_missing_user_or_mechanism_is_refused(
 
 @pytest.mark.parametrize("change", [BOB, ANN, DeleteUser("ann")], ids=["new", "password", "delete"])
 async def test_scram_user_change_is_refused_if_credentials_changed_after_planning(
-    users: InMemoryUsers, operator: ChangeExecutor, change: SetUser | DeleteUser
+    cluster: SimulatedCluster, operator: ChangeExecutor, change: SetUser | DeleteUser
 ) -> None:
     plan = await operator.plan(change)
-    users.users[change.user] = {"SCRAM-SHA-512": (4096, OLD)}
+    cluster.users[change.user] = {"SCRAM-SHA-512": (4096, OLD)}
     with pytest.raises(RequestError, match="credentials changed since the plan was made"):
         await operator.apply(plan, typed=plan.confirmation.expected)
-    assert users.admin.link.changes == []
+    assert cluster.changes == []
 
 
 @pytest.mark.parametrize(
     "change", [BOB, replace(ANN, iterations=4096), DeleteUser("ann")], ids=["new", "iterations", "delete"]
 )
 async def test_scram_user_change_succeeds_after_a_lost_response_if_the_change_can_be_read_back(
-    users: InMemoryUsers, operator: ChangeExecutor, change: Change
+    cluster: SimulatedCluster, operator: ChangeExecutor, change: Change
 ) -> None:
-    users.admin.link.breaks = {ALTER}
+    cluster.disconnects_after = {ALTER}
     outcome = await plan_and_apply(operator, change)
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
 
 async def test_scram_password_change_has_an_unknown_outcome_after_a_lost_response(
-    users: InMemoryUsers, operator: ChangeExecutor
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
     """The described credentials look the same with either password."""
-    users.admin.link.breaks = {ALTER}
+    cluster.disconnects_after = {ALTER}
     with pytest.raises(
         UnknownOutcomeError, match=r"whether the password of ann was set\. It is safe to set it again"
     ):
@@ -198,20 +198,12 @@ async def test_scram_password_change_has_an_unknown_outcome_after_a_lost_respons
 
 
 async def test_password_change_reports_the_failure_of_each_scram_mechanism(
-    users: InMemoryUsers, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
     """The user has two mechanisms."""
-    users.users["ann"] = dict.fromkeys(BOTH, (8192, OLD))
-    own = users.admin.link.request
-    users.refused = "SCRAM-SHA-512"
-
-    async def request(api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        reply = await own(api_key, version, body, is_flexible=is_flexible)
-        if api_key == ALTER and len(users.admin.link.changes) == 1:
-            raise ConnectionLostError("one:9092 closed the connection")
-        return reply
-
-    monkeypatch.setattr(users.admin.link, "request", request)
+    cluster.users["ann"] = dict.fromkeys(BOTH, (8192, OLD))
+    cluster.rejected_mechanism = "SCRAM-SHA-512"
+    cluster.drop_next_response(ALTER)
     with pytest.raises(
         UnknownOutcomeError, match=r"is unknown.*SCRAM-SHA-512: ann was not changed: unacceptable"
     ):
@@ -219,7 +211,7 @@ async def test_password_change_reports_the_failure_of_each_scram_mechanism(
 
 
 async def test_plan_warns_if_a_scram_user_name_starts_with_the_principal_type(
-    users: InMemoryUsers, operator: ChangeExecutor
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
     warnings = (await operator.plan(replace(BOB, user="User:bob b"))).warnings
     assert warnings[0] == (
@@ -229,8 +221,10 @@ async def test_plan_warns_if_a_scram_user_name_starts_with_the_principal_type(
 
 
 async def test_scram_user_change_names_the_required_kafka_version_if_the_broker_lacks_the_api(
+    cluster: SimulatedCluster,
     operator: ChangeExecutor,
 ) -> None:
+    cluster.release = "3.4"
     with pytest.raises(
         NotSupportedError,
         match=r"managing SCRAM users requires Kafka 2\.7 or later \(3\.5 or later with KRaft\)",
@@ -239,9 +233,9 @@ async def test_scram_user_change_names_the_required_kafka_version_if_the_broker_
 
 
 async def test_denied_scram_user_change_names_the_required_permission(
-    users: InMemoryUsers, operator: ChangeExecutor
+    cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
-    users.errors[ALTER] = (31, None)
+    cluster.reject(ALTER, 31)
     with pytest.raises(AuthorizationError, match="Requires Alter on Cluster"):
         await plan_and_apply(operator, BOB)
 

@@ -1,4 +1,4 @@
-"""Injects faults into each step of a change, in all the test doubles that the examples use."""
+"""Injects faults into each step of a change, whether it is a request to Kafka, Connect or the registry."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ import contextlib
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
+from functools import partial
 from typing import Any, Final
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -18,8 +18,6 @@ from ktui.adapters.common.errors import (
     ConnectionLostError,
     ConnectStep,
     FailureKind,
-    NoResponseError,
-    UnknownOutcomeError,
 )
 from ktui.adapters.records.decoding.registry_client import (
     RegistryError,
@@ -27,18 +25,16 @@ from ktui.adapters.records.decoding.registry_client import (
     RegistryResponseLostError,
 )
 from tests.adapters.changes.examples import CONNECT, REGISTRY
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import InMemoryGroups
-from tests.adapters.changes.responding_link import READ_APIS
+from tests.adapters.changes.scenarios import HANGING_PRODUCER, LIVE_PRODUCER
+from tests.support.clusters.simulated.calls import Call
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import SimulatedPartition
 
 SLOW_S: Final = 4.0
 """Longer than a plan waits for optional information."""
 LATE_S: Final = 2.0
 DENIED: Final = 31
 TIMED_OUT: Final = 7
-_OF_ADMIN: Final = (
-    "identity", "topic", "describe_topics", "overrides", "defaults", "bytes_on_disk", "create", "delete", "writer",
-)  # fmt: skip
 _WORKER: Final = (
     "cluster_id", "connector", "configuration", "declared_passwords", "validate", "offsets", "create", "send",
 )  # fmt: skip
@@ -48,21 +44,9 @@ _REGISTRY: Final = (
 )  # fmt: skip
 _CHANGING: Final = frozenset({"create", "delete", "send", "register", "set_compatibility"})
 _STATE: Final = (
-    "topics",
-    "brokers",
-    "moving",
-    "registered",
-    "finalized",
-    "voters",
-    "cut",
-    "offsets",
-    "rules",
-    "users",
+    "configs", "broker_configs", "loggers", "moving", "fenced", "finalized", "voters", "groups", "acls", "users",
     "quotas",
-    "levels",
-    "open",
-    "states",
-)
+)  # fmt: skip
 
 
 class Fault(Enum):
@@ -76,30 +60,25 @@ class Fault(Enum):
     ONE_DEAD = "broker 2 takes none from then on, and the others still tell of it"
 
 
+READ_FAULTS: Final = (Fault.SLOW, Fault.LOST, Fault.REFUSED, Fault.DEAD, Fault.ONE_DEAD)
+"""A read has no effect, so that each other fault either equals one of these or is no fault at all."""
+
+
 @dataclass
 class Faults:
     """Injects faults at chosen steps. Without any faults, it only counts the steps."""
 
-    admin: FakeAdmin
+    cluster: SimulatedCluster
     at: Mapping[int, Fault] = field(default_factory=dict)
     """The faults by step number, starting at 1."""
     steps: int = 0
     changed_at: list[int] = field(default_factory=list)
     """The steps that change something."""
+    _lookup: object = None
 
     def begin(self) -> None:
         """Start counting steps and injecting faults. Earlier requests are unaffected."""
-        for name in _OF_ADMIN:
-            own = getattr(self.admin, name)
-            setattr(
-                self.admin, name, self._around(own, is_change=name in _CHANGING, refuse=self._refuse_change)
-            )
-        writer = self.admin.writer_made
-        for name, lost in (("start", NoResponseError), ("put", UnknownOutcomeError)):
-            own = getattr(writer, name)
-            setattr(writer, name, self._around(own, is_change=name == "put", lost=lost))
-        link = self.admin.link
-        link.request = self._of_link(link.request)  # type: ignore[method-assign]
+        self.cluster.respond = partial(self._respond, self.cluster.respond)
         for name in _WORKER:
             own = getattr(type(CONNECT), name).__get__(CONNECT)
             setattr(CONNECT, name, self._around(own, is_change=name in _CHANGING))
@@ -113,17 +92,18 @@ class Faults:
                 vars(one).pop(name, None)
 
     def actual_state(self) -> str:
-        """Return all mutable state as text."""
-        owners = {
-            id(owner): owner for handler in self.admin.link.responses.values() if (owner := _owner(handler))
+        """Return all mutable state as text. The change's own transactions count only once they are committed."""
+        partitions = {
+            name: [self._partition_state(log) for log in logs] for name, logs in self.cluster.topics.items()
         }
-        fake_states = [
-            {name: _filled(getattr(owner, name, None)) for name in _STATE} for owner in owners.values()
-        ]
-        writer = self.admin.writer_made
-        return repr(
-            (self.admin.topics, fake_states, writer.stored, CONNECT.actual_state, REGISTRY.actual_state)
-        )
+        others = [_filled(getattr(self.cluster, name)) for name in _STATE]
+        return repr((partitions, others, CONNECT.actual_state, REGISTRY.actual_state))
+
+    @staticmethod
+    def _partition_state(log: SimulatedPartition) -> object:
+        blocking = sorted(log.open.keys() & {HANGING_PRODUCER, LIVE_PRODUCER})
+        values = [value for batch in log.committed() for value in batch.values]
+        return log.leader, log.replicas, log.isr, log.log_start, blocking, values
 
     def _next(self, *, is_change: bool) -> Fault | None:
         """Advance one step, and return its fault."""
@@ -131,10 +111,12 @@ class Faults:
         if is_change:
             self.changed_at.append(self.steps)
         if self.at.get(self.steps) is Fault.ONE_DEAD:
-            self.admin.dead = {2}
+            self.cluster.dead = {2}
             return None
-        is_dead = any(kind is Fault.DEAD and step <= self.steps for step, kind in self.at.items())
-        return Fault.DEAD if is_dead else self.at.get(self.steps)
+        return Fault.DEAD if self._is_dead() else self.at.get(self.steps)
+
+    def _is_dead(self) -> bool:
+        return any(kind is Fault.DEAD and step <= self.steps for step, kind in self.at.items())
 
     def _around(
         self,
@@ -142,11 +124,9 @@ class Faults:
         *,
         is_change: bool,
         refuse: Callable[..., Awaitable[Any]] | None = None,
-        lost: type[AdapterError] = ConnectionLostError,
     ) -> Callable[..., Awaitable[Any]]:
         async def step(*args: Any, **named: Any) -> Any:
-            changes = is_change and not named.get("validate_only")
-            match self._next(is_change=changes):
+            match self._next(is_change=is_change):
                 case None:
                     return await own(*args, **named)
                 case Fault.SLOW:
@@ -158,53 +138,32 @@ class Faults:
                     self._later = asyncio.create_task(_after(LATE_S, lambda: own(*args, **named)))
                 case Fault.GIVEN_UP:
                     result = await own(*args, **named)
-                    return (
-                        result
-                        if refuse is None or not changes
-                        else await refuse(TIMED_OUT, own, *args, **named)
-                    )
-                case Fault.REFUSED if changes and refuse is not None:
-                    return await refuse(DENIED, own, *args, **named)
+                    return result if refuse is None or not is_change else await refuse(TIMED_OUT)
+                case Fault.REFUSED if is_change and refuse is not None:
+                    return await refuse(DENIED)
                 case Fault.REFUSED:
                     raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs a right")
                 case Fault.DEAD:
                     raise ConnectError(
                         "one:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED
                     )
-            raise lost("one:9092 closed the connection")
+            raise ConnectionLostError("one:9092 closed the connection")
 
         return step
 
-    def _of_link(self, own: Callable[..., Awaitable[bytes]]) -> Callable[..., Awaitable[bytes]]:
-        async def request(api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-            api = ApiKey(api_key)
+    async def _respond(self, own: Callable[..., Awaitable[Any]], broker: int, api: int, *others: Any) -> Any:
+        """Make a step of each request. Successive lookups of the same metadata are one step."""
 
-            async def refuse(
-                code: int, perform: Callable[..., Awaitable[bytes]], *args: Any, **named: Any
-            ) -> bytes:
-                owner: Any = _owner(self.admin.link.responses[api])
-                owner.errors[api] = [code] if isinstance(owner, InMemoryGroups) else (code, None)
-                try:
-                    return await perform(*args, **named)
-                finally:
-                    owner.errors.pop(api, None)
+        async def refuse(code: int) -> Any:
+            self.cluster.reject_next(ApiKey(api), code)
+            return await own(broker, api, *others)
 
-            around = self._around(own, is_change=api not in READ_APIS, refuse=refuse)
-            reply: bytes = await around(api_key, version, body, is_flexible=is_flexible)
-            return reply
-
-        return request
-
-    async def _refuse_change(
-        self, code: int, perform: Callable[..., Awaitable[Any]], *args: Any, **named: Any
-    ) -> Any:
-        if code == TIMED_OUT:
-            return ChangeResult(code)
-        self.admin.answer = ChangeResult(29)
-        try:
-            return await perform(*args, **named)
-        finally:
-            self.admin.answer = ChangeResult()
+        previous = self._lookup
+        self._lookup = _lookup_of(api, others[0])
+        if self._lookup is not None and self._lookup == previous and not self._is_dead():
+            return await own(broker, api, *others)
+        is_change = Call(broker, ApiKey(api), others[0]).is_change
+        return await self._around(own, is_change=is_change, refuse=refuse)(broker, api, *others)
 
     def _of_registry(self, own: Callable[..., Any], name: str) -> Callable[..., Any]:
         def step(*args: Any, **named: Any) -> Any:
@@ -224,9 +183,9 @@ class Faults:
         return step
 
 
-def _owner(handler: Callable[..., Any]) -> Any:
-    """Return the test double that a bound method belongs to."""
-    return getattr(handler, "__self__", None)
+def _lookup_of(api: int, request: Any) -> object:
+    """Return the topics that a request for metadata names, or None for any other request."""
+    return () if api == ApiKey.API_VERSIONS else request.topics if api == ApiKey.METADATA else None
 
 
 def _filled(state: Any) -> str:

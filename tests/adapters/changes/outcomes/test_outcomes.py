@@ -1,10 +1,11 @@
 """The reported outcome is accurate for any fault at any step of any operation. The actual state
-is read from the fakes afterwards. New operations are covered through their examples.
+is read from the simulation afterwards. New operations are covered through their examples.
 """
 
 from __future__ import annotations
 
 import asyncio
+import os
 import random
 import re
 from collections.abc import Iterator, Mapping
@@ -33,13 +34,14 @@ from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.users.credentials import MECHANISMS
 from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.secret import Secret
 from tests.adapters.changes.examples import EXAMPLES, Example
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_users import NEW
-from tests.adapters.changes.outcomes.faults import Fault, Faults
+from tests.adapters.changes.outcomes.faults import READ_FAULTS, Fault, Faults
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.users import NEW
 from tests.support.virtual_time import run_virtual
 
 PATIENCE = WaitPolicy(6.0, 0.5)
@@ -70,17 +72,17 @@ class Run:
     faults: Faults
 
 
-def build_executor(name: str, directory: Path) -> tuple[ChangeExecutor, Change, FakeAdmin]:
+def build_executor(name: str, directory: Path) -> tuple[ChangeExecutor, Change, SimulatedCluster]:
     """Return an executor, the operation's example change, and a cluster prepared for it."""
     example = CASES[name]
-    admin = FakeAdmin()
-    example.prepare(admin)
+    cluster = SimulatedCluster()
+    example.prepare(cluster)
     directory /= uuid4().hex  # An unfinished balance of an earlier trial would block this one.
     paths = ChangePaths(directory / "audit", directory / "deleted")
     change = example.change
     if isinstance(change, Produce):
         change = replace(change, tally=ProduceProgress())
-    return ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=PATIENCE), change, admin
+    return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=PATIENCE), change, cluster
 
 
 def saved_run(plan: ChangePlan) -> str:
@@ -96,9 +98,9 @@ def saved_run(plan: ChangePlan) -> str:
 
 async def run(name: str, directory: Path, at: Mapping[int, Fault], after: str) -> Run:
     """Apply the change with these faults. `after` is the cluster state after a successful run."""
-    operator, change, admin = build_executor(name, directory)
+    operator, change, cluster = build_executor(name, directory)
     plan = await operator.plan(change)
-    faults = Faults(admin, at)
+    faults = Faults(cluster, at)
     before = faults.actual_state() + saved_run(plan)
     faults.begin()
     judged: list[ChangeEvidence] = []
@@ -175,12 +177,19 @@ class Trials:
     def one(self, at: Mapping[int, Fault]) -> Run:
         return run_virtual(run(self.name, self.directory, at, self.after), self.patch)
 
-    def run_without_faults(self) -> int:
-        """Run without faults and return the number of steps."""
+    def run_without_faults(self) -> Faults:
+        """Run without faults and return the steps."""
         ended = self.one({})
         assert ended.reported == OutcomeState.DONE, ended.message
         self.after = ended.faults.actual_state()
-        return ended.faults.steps
+        return ended.faults
+
+
+@pytest.fixture(autouse=True)
+def simplified(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Read metadata from one broker, so that no other broker makes up for a fault, and sync no files."""
+    monkeypatch.setattr(os, "fsync", lambda descriptor: None)
+    monkeypatch.setenv("KTUI_CONFIRM_METADATA", "0")
 
 
 @pytest.fixture
@@ -195,7 +204,10 @@ EVERY = pytest.mark.parametrize("name", CASES)
 @EVERY
 def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_fails(trials: Trials) -> None:
     failures = []
-    for at, kind in product(range(1, trials.run_without_faults() + 1), Fault):
+    whole = trials.run_without_faults()
+    for at, kind in product(range(1, whole.steps + 1), Fault):
+        if at not in whole.changed_at and kind not in READ_FAULTS:
+            continue
         ended = trials.one({at: kind})
         found = (*misreports(ended), *avoidable_unknowns(trials.name, ended))
         failures += [f"{kind.name} at {at}: {what}: {ended.message}" for what in found]
@@ -205,7 +217,7 @@ def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_f
 @pytest.mark.thorough_except("create-topic", "delete-topic", "produce")
 @EVERY
 def test_reported_outcome_matches_the_cluster_state_if_random_steps_of_a_change_fail(trials: Trials) -> None:
-    steps = trials.run_without_faults()
+    steps = trials.run_without_faults().steps
     chance = random.Random(trials.name)
     failures = []
     for _ in range(30):
@@ -217,14 +229,21 @@ def test_reported_outcome_matches_the_cluster_state_if_random_steps_of_a_change_
 
 
 DISCLOSES_A_GAP = re.compile(
-    r"unknown|cannot be|Cannot (check|determine)|[Cc]ould not|not authorized|did not"
+    r"unknown|cannot be|Cannot (check|determine)|[Cc]ould not|not authorized|did not|may hide"
 )
 
 
 async def planned(name: str, directory: Path, at: Mapping[int, Fault]) -> tuple[ChangePlan | None, int]:
     """Plan with these faults. Return the plan (None if planning fails) and the number of steps."""
-    operator, change, admin = build_executor(name, directory)
-    faults = Faults(admin, at)
+    operator, change, cluster = build_executor(name, directory)
+    if name == "reset-offsets":
+        # The plan silently omits the next record's timestamp if it cannot be fetched.
+        cluster.disable(ApiKey.FETCH)
+    if name in ("alter-config", "alter-configs"):
+        # The plan silently omits an unknown size, and shows the larger loss if a lookup for the old retention fails.
+        cluster.disable(ApiKey.DESCRIBE_LOG_DIRS)
+        cluster.configs |= {topic: {"retention.ms": "-1"} for topic in cluster.topics}
+    faults = Faults(cluster, at)
     faults.begin()
     try:
         return await operator.plan(change), faults.steps

@@ -9,15 +9,22 @@ import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import GuardError
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 
-def prepare_orders(admin: FakeAdmin, release: str | None, min_isr: int | None) -> None:
-    admin.put("orders", ((1, 2, 3),))
-    admin.release = release
-    InMemoryCluster(admin).topics["orders"] = {"min.insync.replicas": str(min_isr)} if min_isr else {}
+def prepare_orders(cluster: SimulatedCluster, release: str | None, min_isr: int | None) -> None:
+    cluster.put("orders", ((1, 2, 3),))
+    cluster.release = release
+    if release is None:
+        cluster.mode = Mode.UNKNOWN
+    if min_isr is None:
+        cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    cluster.fill()
+    cluster.configs["orders"] = {"min.insync.replicas": str(min_isr)} if min_isr else {}
 
 
 @pytest.mark.parametrize(
@@ -35,14 +42,14 @@ def prepare_orders(admin: FakeAdmin, release: str | None, min_isr: int | None) -
     ],
 )
 async def test_plan_to_lower_the_replication_factor_warns_if_min_isr_would_be_at_risk(
-    admin: FakeAdmin,
+    cluster: SimulatedCluster,
     operator_of: Callable[..., ChangeExecutor],
     release: str | None,
     min_isr: int | None,
     replicas: tuple[int, ...],
     expected: str | None,
 ) -> None:
-    prepare_orders(admin, release, min_isr)
+    prepare_orders(cluster, release, min_isr)
     plan = await operator_of().plan(Reassign({("orders", 0): replicas}))
     warning = "".join(text for text in plan.warnings if text.startswith("orders: "))
     assert expected in warning if expected else not warning
@@ -50,22 +57,24 @@ async def test_plan_to_lower_the_replication_factor_warns_if_min_isr_would_be_at
 
 
 async def test_replication_factor_below_min_isr_requires_the_ignore_min_isr_flag_on_kafka_3_6(
-    admin: FakeAdmin, operator_of: Callable[..., ChangeExecutor]
+    cluster: SimulatedCluster, operator_of: Callable[..., ChangeExecutor]
 ) -> None:
-    prepare_orders(admin, "3.6", 2)
+    prepare_orders(cluster, "3.6", 2)
     operator = operator_of()
     change = Reassign({("orders", 0): (1,)})
     with pytest.raises(GuardError, match="--ignore-min-isr"):
         await operator.apply(await operator.plan(change), typed="yes")
-    assert admin.topics["orders"].partitions[0].replicas == (1, 2, 3)
+    assert cluster.describe("orders").partitions[0].replicas == (1, 2, 3)
     plan = await operator.plan(replace(change, ignores_min_isr=True))
     assert "--ignore-min-isr" in plan.command
     assert (await operator.apply(plan, typed="yes")).is_done
-    assert admin.topics["orders"].partitions[0].replicas == (1,)
+    assert cluster.describe("orders").partitions[0].replicas == (1,)
 
 
-async def test_min_isr_warning_follows_the_warnings_about_the_move(admin: FakeAdmin, operator_of) -> None:
-    prepare_orders(admin, "4.4", 2)
+async def test_min_isr_warning_follows_the_warnings_about_the_move(
+    cluster: SimulatedCluster, operator_of
+) -> None:
+    prepare_orders(cluster, "4.4", 2)
     *general, last = (await operator_of().plan(Reassign({("orders", 0): (1, 2)}))).warnings
     assert general
     assert [text for text in (*general, last) if text.startswith("orders: ")] == [last]
@@ -75,15 +84,16 @@ async def test_min_isr_warning_follows_the_warnings_about_the_move(admin: FakeAd
     ("min_isr", "replicas", "refusals"), [(3, (1, 2), 1), (1, (1, 2), 0), (None, (1,), 0)]
 )
 async def test_only_a_known_loss_of_writes_is_refused(
-    admin, operator_of, min_isr, replicas, refusals
+    cluster, operator_of, min_isr, replicas, refusals
 ) -> None:
-    prepare_orders(admin, "3.6", min_isr)
+    prepare_orders(cluster, "3.6", min_isr)
     assert len((await operator_of().plan(Reassign({("orders", 0): replicas}))).refusals) == refusals
 
 
-async def test_topics_that_lose_replicas_share_a_warning(admin, operator_of) -> None:
-    InMemoryCluster(admin)
+async def test_topics_that_lose_replicas_share_a_warning(cluster, operator_of) -> None:
+    cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    cluster.fill()
     for name in "abcdef":
-        admin.put(name, ((1, 2),))
+        cluster.put(name, ((1, 2),))
     plan = await operator_of().plan(Reassign({(name, 0): (1,) for name in "abcde"} | {("f", 0): (1, 2, 3)}))
     assert [text.partition(":")[0] for text in plan.warnings if "acks=all" in text] == ["a, b, c and 2 more"]

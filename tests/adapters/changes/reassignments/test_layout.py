@@ -18,9 +18,9 @@ from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.placement.model import Move, PartitionState, PlacementPlan
 from ktui.adapters.placement.replicas import plan_drain
 from tests.adapters.changes.audit_lines import Make
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
 from tests.adapters.placement.layouts import disk
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import broker, kraft, partition, topic
 
 DISK = (disk(1_000, 100),)
@@ -28,9 +28,10 @@ ORDERS = kraft([topic("orders", [partition(index, (1, 2), (1, 2)) for index in r
 
 
 @pytest.fixture
-def cluster(admin: FakeAdmin) -> InMemoryCluster:
-    with_orders(admin)
-    return InMemoryCluster(admin)
+def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
+    with_orders(cluster)
+    cluster.record_bytes = 0
+    return cluster
 
 
 def test_reassignment_planner_sizes_a_partition_by_its_largest_in_sync_replica() -> None:
@@ -62,7 +63,7 @@ def test_planner_treats_a_partition_being_reassigned_as_already_on_its_target_br
 
 
 async def test_broker_disk_usage_counts_both_copies_of_a_replica_moving_between_log_directories(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
 ) -> None:
     def directory(path: str, **replica: Any) -> Mapping[str, Any]:
         return {
@@ -71,7 +72,7 @@ async def test_broker_disk_usage_counts_both_copies_of_a_replica_moving_between_
         }
 
     results = [directory("/a", partition_size=50), directory("/b", partition_size=20, is_future_key=True)]
-    cluster.admin.link.set_handler(ApiKey.DESCRIBE_LOG_DIRS, lambda request: {"results": results})
+    cluster.intercept(ApiKey.DESCRIBE_LOG_DIRS, lambda request: {"results": results})
     layout = await read_layout(cluster.admin, ORDERS, 5)
     first = layout.brokers[0]
     assert (first.stored_bytes, first.arriving_bytes, first.leaving_bytes) == (70, 30, 50)
@@ -79,21 +80,19 @@ async def test_broker_disk_usage_counts_both_copies_of_a_replica_moving_between_
 
 
 async def test_planner_reports_the_disk_usage_of_an_unresponsive_broker_as_unknown(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
 ) -> None:
-    cluster.admin.dead = {2}
+    cluster.dead = {2}
     layout = await read_layout(cluster.admin, ORDERS, 5)
     assert [entry.stored_bytes for entry in layout.brokers] == [0, None, 0]
     assert layout.notes[0].startswith("Cannot read the sizes on broker 2: ")
 
 
 async def test_broker_drain_is_planned_without_partition_sizes_if_describe_on_cluster_is_denied(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
 ) -> None:
     for api in (ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_PARTITION_REASSIGNMENTS):
-        cluster.admin.link.set_handler(
-            api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED}
-        )
+        cluster.intercept(api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED})
     plan = await ReassignmentRequest(from_broker=2).plan(cluster.admin, ORDERS, 5)
     # Broker 1 led both partitions, so the new replica takes over one.
     assert [move.after for move in plan.moves] == [(3, 1), (1, 3)]
@@ -101,7 +100,7 @@ async def test_broker_drain_is_planned_without_partition_sizes_if_describe_on_cl
 
 
 async def test_replication_factor_change_is_planned_only_for_the_selected_partitions(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
 ) -> None:
     plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(cluster.admin, ORDERS, 5)
     # Broker 1 leads the other partition too, so the new replica takes over this one.
@@ -110,11 +109,13 @@ async def test_replication_factor_change_is_planned_only_for_the_selected_partit
         await ReassignmentRequest(("nobody",), factor=3).plan(cluster.admin, ORDERS, 5)
 
 
-async def test_reassignment_planning_error_names_the_request_that_timed_out(cluster: InMemoryCluster) -> None:
+async def test_reassignment_planning_error_names_the_request_that_timed_out(
+    cluster: SimulatedCluster,
+) -> None:
     def time_out(_: Any) -> Mapping[str, Any]:
         raise NoResponseError("no response within 5 s")
 
-    cluster.admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, time_out)
+    cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, time_out)
     with pytest.raises(
         NoResponseError, match=r"^Cannot plan the moves\. ListPartitionReassignments failed: no resp"
     ):
@@ -132,17 +133,15 @@ def test_disk_limit_option_is_accepted_for_a_broker_drain_and_for_explicit_assig
 
 
 async def test_reassignment_sets_the_planned_log_directories_before_it_starts(
-    cluster: InMemoryCluster, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
-    link = cluster.admin.link
     operator = operator_of()
-    link.set_handler(ApiKey.ALTER_REPLICA_LOG_DIRS, lambda request: {"results": []})
     placement = PlacementPlan((Move(("orders", 0), (1, 2), (1, 3), 5, {3: "/b"}),), (), notes=("A note.",))
     plan = await operator.plan(Reassign({("orders", 0): (1, 3)}, placement=placement))
     assert "A note." in plan.warnings
     await operator.apply(plan, typed="yes")
-    assert [api for api, _ in link.changes] == [
+    assert [api for api, _ in cluster.changes] == [
         ApiKey.ALTER_REPLICA_LOG_DIRS,
         ApiKey.ALTER_PARTITION_REASSIGNMENTS,
     ]
-    assert link.changes[0][1].dirs[0].path == "/b"
+    assert cluster.changes[0][1].dirs[0].path == "/b"

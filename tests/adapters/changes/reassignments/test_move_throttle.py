@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from ktui.adapters.changes.reassignments import move_throttle
@@ -15,9 +13,9 @@ from ktui.adapters.changes.reassignments.throttle import (
     LEADER_RATE,
     LEADER_REPLICAS,
 )
-from ktui.adapters.client.connections.codec import ApiKey
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from tests.adapters.changes.scenarios import with_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 ORDERS = ("orders", 0)
 NOW = {ORDERS: (1, 2)}
@@ -26,25 +24,26 @@ RATES = {LEADER_RATE: "5000", FOLLOWER_RATE: "5000"}
 
 
 @pytest.fixture
-def cluster(admin: FakeAdmin) -> InMemoryCluster:
-    with_orders(admin)
-    return InMemoryCluster(admin, topics={"orders": {}})
+def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
+    with_orders(cluster)
+    cluster.configs |= {"orders": {}}
+    return cluster
 
 
-def throttle_for(cluster: InMemoryCluster) -> ReassignmentThrottle:
+def throttle_for(cluster: SimulatedCluster) -> ReassignmentThrottle:
     return ReassignmentThrottle(cluster.admin, NOW, MOVES, 1.0)
 
 
 async def test_removing_a_throttle_clears_both_the_topic_and_the_broker_throttle_configs(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
 ) -> None:
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
-    assert cluster.topics["orders"] == {LEADER_REPLICAS: "0:1,0:2", FOLLOWER_REPLICAS: "0:3"}
-    assert cluster.brokers == {"1": RATES, "2": RATES, "3": RATES}
+    assert cluster.configs["orders"] == {LEADER_REPLICAS: "0:1,0:2", FOLLOWER_REPLICAS: "0:3"}
+    assert cluster.broker_configs == {"1": RATES, "2": RATES, "3": RATES}
     assert await throttle.remove() == ThrottleRemoval()
-    assert cluster.topics == {"orders": {}}
-    assert cluster.brokers == {"1": {}, "2": {}, "3": {}}
+    assert cluster.configs == {"orders": {}, "others": {}}
+    assert cluster.broker_configs == {"1": {}, "2": {}, "3": {}}
 
 
 @pytest.mark.parametrize(
@@ -57,55 +56,55 @@ async def test_removing_a_throttle_clears_both_the_topic_and_the_broker_throttle
     ],
 )
 async def test_temporary_throttle_preserves_existing_entries_in_the_throttled_replicas_config(
-    cluster: InMemoryCluster, before: str, during: str, after: str
+    cluster: SimulatedCluster, before: str, during: str, after: str
 ) -> None:
-    cluster.topics["orders"] = {LEADER_REPLICAS: before}
+    cluster.configs["orders"] = {LEADER_REPLICAS: before}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
-    assert cluster.topics["orders"][LEADER_REPLICAS] == during
+    assert cluster.configs["orders"][LEADER_REPLICAS] == during
     await throttle.remove()
-    assert cluster.topics["orders"] == {LEADER_REPLICAS: after}
+    assert cluster.configs["orders"] == {LEADER_REPLICAS: after}
 
 
-async def test_removing_a_throttle_restores_the_brokers_previous_rate(cluster: InMemoryCluster) -> None:
-    cluster.brokers = {"1": {LEADER_RATE: "777"}}
+async def test_removing_a_throttle_restores_the_brokers_previous_rate(cluster: SimulatedCluster) -> None:
+    cluster.broker_configs = {"1": {LEADER_RATE: "777"}}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
     (note,) = (await throttle.remove()).notes
     assert note.startswith("Broker 1 is back at the previous throttle rate")
-    assert cluster.brokers == {"1": {LEADER_RATE: "777"}, "2": {}, "3": {}}
+    assert cluster.broker_configs == {"1": {LEADER_RATE: "777"}, "2": {}, "3": {}}
 
 
 async def test_removing_a_throttle_leaves_the_broker_unthrottled_if_its_previous_rate_was_unreadable(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
 ) -> None:
-    cluster.brokers = {"1": {LEADER_RATE: "777"}}
+    cluster.broker_configs = {"1": {LEADER_RATE: "777"}}
     cluster.sensitive_configs = {LEADER_RATE}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
     (note,) = (await throttle.remove()).notes
     assert note.startswith("Broker 1 is no longer throttled")
-    assert cluster.brokers["1"] == {}
+    assert cluster.broker_configs["1"] == {}
 
 
 async def test_throttle_cleanup_also_removes_the_throttle_of_a_superseded_reassignment(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
 ) -> None:
     cluster.moving = {ORDERS: ((3,), (1,))}
-    cluster.brokers = {"1": {LEADER_RATE: "777"}}
-    cluster.topics["orders"] = {LEADER_REPLICAS: "0:1,0:2"}
+    cluster.broker_configs = {"1": {LEADER_RATE: "777"}}
+    cluster.configs["orders"] = {LEADER_REPLICAS: "0:1,0:2"}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
     cluster.moving = {}
     (note,) = (await throttle.remove()).notes
     assert "777 B/s" in note
-    assert not cluster.brokers["1"]
-    assert cluster.topics["orders"] == {}
+    assert not cluster.broker_configs["1"]
+    assert cluster.configs["orders"] == {}
 
 
 @pytest.mark.parametrize("first", [0, 1])
 async def test_concurrent_reassignments_leave_no_throttle_whichever_ends_first(
-    cluster: InMemoryCluster, first: int
+    cluster: SimulatedCluster, first: int
 ) -> None:
     others = ("others", 0)
     moves = {
@@ -121,36 +120,27 @@ async def test_concurrent_reassignments_leave_no_throttle_whichever_ends_first(
     for key in (list(moves)[first], list(moves)[1 - first]):
         del cluster.moving[key]
         await moves[key].remove()
-    assert cluster.brokers == {"1": {}, "2": {}, "3": {}}
+    assert cluster.broker_configs == {"1": {}, "2": {}, "3": {}}
 
 
 async def test_previous_throttle_rate_is_restored_even_if_another_reassignment_ran_in_the_meantime(
-    cluster: InMemoryCluster, monkeypatch: pytest.MonkeyPatch
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(move_throttle, "CONCURRENT_START_S", 0.0)
-    cluster.brokers = {"1": {LEADER_RATE: "777"}}
+    cluster.broker_configs = {"1": {LEADER_RATE: "777"}}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
     cluster.moving = {("others", 0): ((3,), (1,))}
     throttle.note_running(await fetch_reassignments(cluster.admin, 1.0))
     cluster.moving = {}
     await throttle.remove()
-    assert cluster.brokers["1"] == {LEADER_RATE: "777"}
+    assert cluster.broker_configs["1"] == {LEADER_RATE: "777"}
 
 
-async def test_failed_throttle_removal_suggests_the_clear_throttle_option(
-    cluster: InMemoryCluster, admin: FakeAdmin
-) -> None:
+async def test_failed_throttle_removal_suggests_the_clear_throttle_option(cluster: SimulatedCluster) -> None:
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
-    alter = admin.link.responses[ApiKey.INCREMENTAL_ALTER_CONFIGS]
-
-    def refuses_broker_2(request: Any) -> Any:
-        is_2 = request.resources[0].resource_name == "2"
-        cluster.errors = {ApiKey.INCREMENTAL_ALTER_CONFIGS: (42, "Not now")} if is_2 else {}
-        return alter(request)
-
-    admin.link.set_handler(ApiKey.INCREMENTAL_ALTER_CONFIGS, refuses_broker_2)
+    cluster.rejected_configs["2"] = ErrorCode.INVALID_REQUEST
     ended = await throttle.remove()
     assert ended.is_left
     (note,) = ended.notes
@@ -159,23 +149,23 @@ async def test_failed_throttle_removal_suggests_the_clear_throttle_option(
 
 
 async def test_rate_of_an_existing_wildcard_throttle_is_restored_after_a_reassignment(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
 ) -> None:
     cluster.moving = {ORDERS: ((3,), (1,))}
-    cluster.brokers = {"1": {LEADER_RATE: "777"}}
-    cluster.topics["orders"] = {LEADER_REPLICAS: "*"}
+    cluster.broker_configs = {"1": {LEADER_RATE: "777"}}
+    cluster.configs["orders"] = {LEADER_REPLICAS: "*"}
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
     cluster.moving = {}
     await throttle.remove()
-    assert cluster.brokers["1"] == {LEADER_RATE: "777"}
+    assert cluster.broker_configs["1"] == {LEADER_RATE: "777"}
 
 
 async def test_throttle_cleanup_does_not_remove_a_rate_that_someone_else_has_set(
-    cluster: InMemoryCluster,
+    cluster: SimulatedCluster,
 ) -> None:
     throttle = throttle_for(cluster)
     await throttle.apply(5000)
-    cluster.brokers["1"][LEADER_RATE] = "123"
+    cluster.broker_configs["1"][LEADER_RATE] = "123"
     await throttle.remove()
-    assert cluster.brokers == {"1": {LEADER_RATE: "123"}, "2": {}, "3": {}}
+    assert cluster.broker_configs == {"1": {LEADER_RATE: "123"}, "2": {}, "3": {}}

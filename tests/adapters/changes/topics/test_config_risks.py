@@ -16,8 +16,8 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.common.errors import GuardError
 from ktui.tui.cli.changes import run_change
 from tests.adapters.changes.audit_lines import Make
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 TOPIC = ConfigOwner.topic("orders")
 BROKER = ConfigOwner.broker(1)
@@ -40,13 +40,18 @@ TIERED = "remote.storage.enable"
     ],
 )
 async def test_plan_warns_if_a_high_risk_config_is_set_to_a_dangerous_value_or_deleted(
-    admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, old: str, risky: str, harmless: str
+    cluster: SimulatedCluster,
+    operator_of: Make,
+    owner: ConfigOwner,
+    key: str,
+    old: str,
+    risky: str,
+    harmless: str,
 ) -> None:
     if owner == TOPIC:  # An inheriting topic would get the warning in place of the broker.
-        with_orders(admin)
-    InMemoryCluster(
-        admin, topics={"orders": {"cleanup.policy": "compact,delete", key: old}}, brokers={"1": {key: old}}
-    )
+        with_orders(cluster)
+    cluster.configs |= {"orders": {"cleanup.policy": "compact,delete", key: old}}
+    cluster.broker_configs |= {"1": {key: old}}
     changes = (
         AlterConfig(owner, {key: risky}),
         AlterConfig(owner, deletes=(key,)),
@@ -61,15 +66,15 @@ async def test_plan_warns_if_a_high_risk_config_is_set_to_a_dangerous_value_or_d
     ("is_terminal", "typed"), [(True, "y"), (True, None), (True, "expected"), (False, None)]
 )
 async def test_disabling_tiered_storage_requires_the_name(
-    admin: FakeAdmin,
+    cluster: SimulatedCluster,
     operator_of: Make,
     monkeypatch: pytest.MonkeyPatch,
     topics: list[str],
     is_terminal: bool,
     typed: str | None,
 ) -> None:
-    with_orders(admin)
-    cluster = InMemoryCluster(admin, topics={"orders": {TIERED: "true"}, "others": {TIERED: "false"}})
+    with_orders(cluster)
+    cluster.configs |= {"orders": {TIERED: "true"}, "others": {TIERED: "false"}}
     monkeypatch.setattr(run_change, "is_interactive", lambda: is_terminal)
     expected = "orders" if len(topics) == 1 else "2 topics"
     answer = expected if typed == "expected" else typed
@@ -78,33 +83,34 @@ async def test_disabling_tiered_storage_requires_the_name(
     if answer != expected:
         with pytest.raises(GuardError):
             await run_change.execute_change(operator_of(), change)
-        assert cluster.topics["orders"] == {TIERED: "true"}
+        assert cluster.configs["orders"] == {TIERED: "true"}
     else:
         await run_change.execute_change(operator_of(), change)
-        assert cluster.topics["orders"] == {TIERED: "false"}
+        assert cluster.configs["orders"] == {TIERED: "false"}
 
 
 async def test_deleting_the_remote_log_metadata_topic_requires_the_ignore_tiered_storage_flag(
-    admin: FakeAdmin, operator_of: Make
+    cluster: SimulatedCluster, operator_of: Make
 ) -> None:
     index = "__remote_log_metadata"
     operator = operator_of()
-    with_orders(admin)
-    admin.put(index, ((1,),))
+    with_orders(cluster)
+    cluster.put(index, ((1,),))
     for change in (DeleteTopic(index), DeleteTopics((DeleteTopic("orders"), DeleteTopic(index)))):
         plan = await operator.plan(change)
         with pytest.raises(GuardError, match="tiered storage"):
             await operator.apply(plan, typed=plan.confirmation.expected)
     await operator.apply(await operator.plan(DeleteTopic(index, ignores_tiered_storage=True)), typed=index)
-    assert admin.topics.keys() == {"orders", "others"}
+    assert cluster.topics.keys() == {"orders", "others"}
 
 
 @pytest.mark.parametrize("is_tiered", [True, False])
 async def test_broker_retention_warning_mentions_remote_log_metadata_if_tiered_storage_is_on(
-    admin: FakeAdmin, operator_of: Make, is_tiered: bool
+    cluster: SimulatedCluster, operator_of: Make, is_tiered: bool
 ) -> None:
     configs = {"remote.log.storage.system.enable": str(is_tiered).lower(), "log.retention.bytes": "-1"}
-    InMemoryCluster(admin, brokers={"1": configs})
+    cluster.fill()
+    cluster.broker_configs |= {"1": configs}
     plan = await operator_of().plan(AlterConfig(BROKER, {"log.retention.bytes": "5000"}))
     assert any("__remote_log_metadata" in warning for warning in plan.warnings) == is_tiered
 
@@ -115,10 +121,16 @@ async def test_broker_retention_warning_mentions_remote_log_metadata_if_tiered_s
     [("retention.ms", "5", "6", True), ("retention.ms", "5", "4", False), (TIERED, "false", "true", True)],
 )
 async def test_config_plan_warns_if_undoing_the_change_could_delete_records(
-    admin: FakeAdmin, operator_of: Make, topics: list[str], key: str, old: str, new: str, deletes: bool
+    cluster: SimulatedCluster,
+    operator_of: Make,
+    topics: list[str],
+    key: str,
+    old: str,
+    new: str,
+    deletes: bool,
 ) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin, topics={"orders": {key: old}, "others": {key: new}})
+    with_orders(cluster)
+    cluster.configs |= {"orders": {key: old}, "others": {key: new}}
     plan = await operator_of().plan(build_config_change([*map(ConfigOwner.topic, topics)], {key: new}))
     assert ("delete records" in plan.undo) == deletes
 

@@ -15,8 +15,7 @@ from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.tui.views.topics.rows import is_listed
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import Given
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 INDEX = "__remote_log_metadata"
 
@@ -25,10 +24,10 @@ INDEX = "__remote_log_metadata"
     "change", [AddPartitions(INDEX, 2), DeleteRecords(INDEX, 5), Produce(INDEX, Given(NewRecord(b"v")))]
 )
 async def test_changing_the_remote_log_metadata_topic_requires_the_ignore_tiered_storage_flag(
-    admin: FakeAdmin, operator_of: Make, change: AddPartitions | DeleteRecords | Produce
+    cluster: SimulatedCluster, operator_of: Make, change: AddPartitions | DeleteRecords | Produce
 ) -> None:
-    admin.put(INDEX, ((1,),))
-    InMemoryCluster(admin)
+    cluster.put(INDEX, ((1,),))
+    cluster.fill()
     operator = operator_of()
     plan = await operator.plan(change)
     with pytest.raises(GuardError, match="--ignore-tiered-storage"):

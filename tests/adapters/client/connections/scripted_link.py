@@ -74,11 +74,21 @@ def build_entity(cls: type[Any], values: Mapping[str, Any]) -> Any:
                     else tuple(build_entity(nested, v) for v in value)
                 )
             elif field.type is ErrorCode:
-                value = ErrorCode(value)
+                value = _error_code(value)
             given[field.name] = value
         elif field.default is MISSING:
             given[field.name] = _empty(field.metadata.get("kafka_type"), field.type)
     return cls(**given)
+
+
+class _UnknownCode(int):
+    value = property(int)
+
+
+@cache
+def _error_code(code: int) -> Any:
+    """Return kio's member, or a stand-in for a code that kio does not know."""
+    return ErrorCode(code) if code in set(ErrorCode) else _UnknownCode(code)
 
 
 @cache

@@ -9,17 +9,19 @@ import pytest
 
 from ktui.adapters.records.writing.new_records import NewRecord, NewRecords
 from ktui.adapters.records.writing.preparation import RecordPreparer
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 WEEK = {"retention.ms": "604800000", "cleanup.policy": "delete"}
 
 
 def warned_lines(configs: dict[str, str], records: list[NewRecord]) -> list[int]:
     """Return the lines that get a warning, and the negated number of a line that has expired."""
-    admin = FakeAdmin()
+    cluster = SimulatedCluster()
     lines = list[int]()
-    admin.put("orders", ((1,),) * 6)
-    preparer = RecordPreparer(admin.topics["orders"], configs, "crc32", lambda line, _: lines.append(line))
+    cluster.put("orders", ((1,),) * 6)
+    preparer = RecordPreparer(
+        cluster.describe("orders"), configs, "crc32", lambda line, _: lines.append(line)
+    )
     for record in records:
         if preparer.check_timestamp(record):
             lines.append(-record.number)

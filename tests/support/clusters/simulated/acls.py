@@ -52,6 +52,7 @@ class Acls(State):
         return topic in self.hidden or not is_allowed
 
     def _authorized(self, kind: ResourceKind, name: str) -> int:
+        assert all(isinstance(granted_on, ResourceKind) for granted_on, _ in self.granted)
         if self.enforces_acls:
             return _bits(one for one in OPERATIONS[kind] if self._allows(one, kind, name))
         return _bits(self.granted[kind, name]) if (kind, name) in self.granted else OPERATIONS_OMITTED

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
+from datetime import timedelta
 from typing import Any, Final, NamedTuple, TypeVar
 
 from ktui.adapters.client.connections.codec import ApiKey
@@ -53,7 +54,9 @@ def serves(api: ApiKey, *errors_in: str, is_change: bool = False) -> Callable[[M
     return register
 
 
-def with_error(api: ApiKey, response: Values, code: int, message: str | None) -> Values:
+def with_error(
+    api: ApiKey, response: Values, code: int, message: str | None = None, throttle_s: float = 0
+) -> Values:
     """Return the response with an error in each place where Kafka reports one."""
     error = {"error_code": code, "partition_error_code": code, "error_message": message}
     paths = ROUTES[api].errors_in
@@ -62,7 +65,7 @@ def with_error(api: ApiKey, response: Values, code: int, message: str | None) ->
     for path in paths:
         for entry in _entries(response, path.split(".") if path else []):
             entry.update(error)
-    return response
+    return {**response, "throttle_time": timedelta(seconds=throttle_s)}
 
 
 def _entries(entry: Any, path: list[str]) -> Iterator[dict[str, Any]]:

@@ -119,8 +119,8 @@ class SimulatedCluster(Sockets, Topics, Offsets, Producers, Metadata, Records, R
             raise ConnectionLostError(f"broker {call.broker} did not respond within {timeout_s:g} s")
 
 
-async def _with_error_later(api: ApiKey, response: Any, code: int, message: str | None) -> Values:
-    return with_error(api, await response, code, message)
+async def _with_error_later(api: ApiKey, response: Any, *rejection: Any) -> Values:
+    return with_error(api, await response, *rejection)
 
 
 def _take(pending: list[ApiKey], api: ApiKey) -> bool:

@@ -123,6 +123,8 @@ class Configs(Acls):
         if kind == _TOPIC_RESOURCE:
             of_broker = self._broker_levels(broker)
             levels = {key: of_broker[parent] for key, (parent, _) in _INHERITED.items()}
+            # A broker config without a value, as `log.retention.ms` usually is, is not listed as a synonym.
+            levels = {key: values for key, values in levels.items() if values[0][1] is not None}
             levels["remote.storage.enable"] = [("remote.storage.enable", "false", _DEFAULT)]
             return _stack(levels, (self.configs.get(name, {}), _TOPIC))
         if kind == _GROUP_RESOURCE:

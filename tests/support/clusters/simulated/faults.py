@@ -20,6 +20,7 @@ _OUTDATED_WHEN_FROZEN: Final = (
 class Rejection(NamedTuple):
     code: int
     message: str | None = None
+    throttle_s: float = 0
 
 
 class Faults(State):
@@ -72,9 +73,9 @@ class Faults(State):
         """Serve the next such request, and break the connection before the response."""
         self._lost_responses.append(api)
 
-    def reject(self, api: ApiKey, code: int, message: str | None = None) -> None:
+    def reject(self, api: ApiKey, code: int, message: str | None = None, throttle_s: float = 0) -> None:
         """Respond to every such request with an error, and do not apply it."""
-        self._rejections[api] = Rejection(code, message)
+        self._rejections[api] = Rejection(code, message, throttle_s)
 
     def reject_next(self, api: ApiKey, *codes: int) -> None:
         """Reject the next such requests with these error codes. With 0, a request is served."""

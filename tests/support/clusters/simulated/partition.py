@@ -187,6 +187,10 @@ class SimulatedPartition:
             return None
         return newest.offsets.start + newest.timestamps.index(newest.max_timestamp), newest.max_timestamp
 
+    def damage(self, index: int) -> None:
+        """Overwrite the end of a batch, so that its checksum fails."""
+        self.batches[index] = self.batches[index]._replace(data=self.batches[index].data[:-2] + b"??")
+
     def append_gap(self, count: int) -> None:
         """Append offsets whose batches compaction has removed."""
         self.batches.append(StoredBatch(range(self.high_watermark, self.high_watermark + count), b""))

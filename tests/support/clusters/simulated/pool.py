@@ -62,9 +62,12 @@ class SimulatedLink(NodeLink):
         )
 
     def _connect(self) -> int:
-        """Return the node's ID. Raises ConnectError if it is dead."""
+        """Return the node's ID. Raises ConnectError if it is dead, or if a controller is taken for a broker."""
         node = self._node if isinstance(self._node, int) else self._node.port % CONTROLLER_PORTS
-        if node in self.pool.cluster.dead:
+        is_controller = (
+            isinstance(self._node, int) and node in self.pool.cluster.controllers - self.pool.cluster.brokers
+        )
+        if node in self.pool.cluster.dead or is_controller:
             raise ConnectError(
                 f"broker {node}", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED
             )

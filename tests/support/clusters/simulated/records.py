@@ -40,12 +40,6 @@ class Records(State):
     def throttle(self, seconds: float) -> None:
         self.throttled_until = asyncio.get_running_loop().time() + seconds
 
-    def fill(self, first: int | None = None, end: int = 10, **timestamps: Any) -> None:
-        """Give every partition the records from `first` to `end`. See `SimulatedPartition.fill`."""
-        for log in self.partitions():
-            log.fill(end, **timestamps)
-            log.log_start = log.log_start if first is None else first
-
     def expire(self, first: int) -> None:
         """Move the start of every partition, as retention does."""
         for log in self.partitions():

@@ -30,5 +30,5 @@ def offered_versions(release: str, mode: Mode) -> Mapping[int, VersionRange]:
     """Return a broker's versions by API key."""
     versions = {int(key): VersionRange(0, highest) for key, highest in _HIGHEST[release][_role(mode)].items()}
     if mode is Mode.UNKNOWN:  # A server other than Apache Kafka shows neither mode.
-        del versions[ApiKey.DESCRIBE_QUORUM]
+        versions.pop(ApiKey.DESCRIBE_QUORUM, None)
     return versions

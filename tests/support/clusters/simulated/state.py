@@ -49,6 +49,7 @@ class State:
         """The same for groups and topics, as a rule."""
         self.leader: int | None = None
         """The broker that leads every partition that `create` makes. By default, the brokers take turns."""
+        self._fill_partition: Callable[[SimulatedPartition], None] = lambda log: None
         self._ids = count(int.from_bytes(FIRST_ID))
         self._offer(Mode.KRAFT, None)
 
@@ -95,6 +96,7 @@ class State:
             [sorted(self.brokers | self.fenced)] * partitions,
             topic_id=self._new_topic_id(),
             leaders=leaders,
+            is_empty=True,
         )
 
     def put(
@@ -106,14 +108,20 @@ class State:
         is_internal: bool = False,
         leaderless: Sequence[int] = (),
         leaders: Sequence[int] = (),
+        is_empty: bool = False,
     ) -> list[SimulatedPartition]:
         """Place a topic's partitions on these replicas. An existing topic keeps its data, unless its ID changes."""
-        if name not in self.topics or topic_id not in (None, self.topic_ids[name]):
+        if name in self.topics and topic_id not in (None, self.topic_ids[name]):
+            del self.topics[name]
+            self.configs.pop(name, None)
+        if name not in self.topics:
             self.topics[name] = []
             self.topic_ids[name] = topic_id or self._new_topic_id()
-            self.configs[name] = {}
+            self.configs.setdefault(name, {})
         logs = self.topics[name]
-        logs[len(rows) :] = [SimulatedPartition() for _ in rows[len(logs) :]]
+        logs[len(rows) :] = added = [SimulatedPartition() for _ in rows[len(logs) :]]
+        for log in () if is_empty else added:
+            self._fill_partition(log)
         for index, (log, row) in enumerate(zip(logs, rows, strict=True)):
             log.replicas = log.isr = tuple(row)
             log.leader = NO_LEADER if index in leaderless else leaders[index] if leaders else row[0]
@@ -126,6 +134,17 @@ class State:
         for log in self.topics[name] if index is None else [self.topics[name][index]]:
             assert fields.keys() <= vars(log).keys()
             vars(log).update(fields)
+
+    def fill(self, first: int | None = None, end: int = 10, **timestamps: Any) -> None:
+        """Give the records from `first` to `end` to every partition, and to those that `put` adds later."""
+
+        def fill_partition(log: SimulatedPartition) -> None:
+            log.fill(end, **timestamps)
+            log.log_start = log.log_start if first is None else first
+
+        self._fill_partition = fill_partition
+        for log in self.partitions():
+            fill_partition(log)
 
     def partitions(self) -> list[SimulatedPartition]:
         return [log for logs in self.topics.values() for log in logs]

@@ -50,7 +50,7 @@ class Topics(Configs, Groups):
         rows = [one.broker_ids for one in topic.assignments] or self._place(range(count), factor)
         topic_id = None if call.request.validate_only else self._new_topic_id()
         if call.applies:
-            self.put(topic.name, rows, topic_id=topic_id)
+            self.put(topic.name, rows, topic_id=topic_id, is_empty=True)
             self.configs[topic.name] = {one.name: one.value for one in topic.configs}
         return {
             "topic_id": topic_id and UUID(bytes=topic_id),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from itertools import count
@@ -38,6 +39,13 @@ class Transactions(Acls):
         self.coordinator_epoch = -1
         self.delivers_markers = True
         self._producer_ids = count(100)
+
+    def set_open_transactions(self, starts: Mapping[tuple[str, int, int], int]) -> None:
+        """Replace all open transactions. `starts` has the first offsets by topic, partition and producer ID."""
+        for log in self.partitions():
+            log.open = {}
+        for (topic, index, producer), first in starts.items():
+            self.topics[topic][index].open[producer] = first
 
     def _is_fenced(self, transactional_id: str | None, epoch: int) -> bool:
         return transactional_id in self.transactions and self.transactions[transactional_id].epoch != epoch

@@ -1,4 +1,4 @@
-"""Runs change commands against a fake cluster."""
+"""Runs change commands against a simulated cluster."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.root import command_line
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.network.non_kafka_servers import closed_port
 
 
-def executor_for(admin: FakeAdmin, target: ConnectionConfig, directory: Path) -> ChangeExecutor:
+def executor_for(kafka: SimulatedCluster, target: ConnectionConfig, directory: Path) -> ChangeExecutor:
     paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
-    return ChangeExecutor(admin, target, paths=paths, patience=WaitPolicy(0.02, 0.005))
+    return ChangeExecutor(kafka.admin, target, paths=paths, patience=WaitPolicy(0.02, 0.005))
 
 
 def run(line: str) -> object:

@@ -20,22 +20,20 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConfigError, ConnectionLostError
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
-from tests.adapters.changes.in_memory_groups import with_groups
-from tests.adapters.changes.in_memory_quotas import InMemoryQuotas
+from tests.adapters.changes.scenarios import with_groups
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.cli.changes.change_runner import executor_for, run
 
 
 @pytest.fixture
-def admin(monkeypatch, tmp_path) -> FakeAdmin:
-    with_groups(admin := FakeAdmin(Mode.KRAFT, "3.9"))
-    InMemoryCluster(admin, brokers={"1": {"sasl.password": "hunter2"}})
+def kafka(monkeypatch, tmp_path) -> SimulatedCluster:
+    with_groups(kafka := SimulatedCluster(mode=Mode.KRAFT, release="3.9"))
+    kafka.broker_configs |= {"1": {"sasl.password": "hunter2"}}
 
     @asynccontextmanager
     async def open_cluster(target, **_):
         done = AsyncMock(return_value=True)
-        executor = executor_for(admin, target, tmp_path)
+        executor = executor_for(kafka, target, tmp_path)
         yield SimpleNamespace(
             operator=executor, wait_until_reachable=done, snapshot=done, reads_configs_safely=done
         )
@@ -43,11 +41,11 @@ def admin(monkeypatch, tmp_path) -> FakeAdmin:
     for name in ("changes.run_change", "topics.changing", "topics.creating", "groups.changing"):
         monkeypatch.setattr(f"ktui.tui.cli.{name}.open_cluster", open_cluster)
     monkeypatch.setattr("ktui.tui.cli.exits.exit_process", sys.exit)
-    return admin
+    return kafka
 
 
 @pytest.fixture
-def report(admin, capsys):
+def report(kafka, capsys):
     def run_json(line: str, code: int = 0):
         assert run(f"{line} --json") == code
         output = capsys.readouterr()
@@ -75,14 +73,14 @@ def test_only_the_first_run_reports_a_change(report, line):
     assert (second.changed, second.error, "Changed" in second.text) == (False, None, False)
 
 
-def test_refused_change_is_no_change_and_a_lost_one_is_unknown(report, admin):
+def test_refused_change_is_no_change_and_a_lost_one_is_unknown(report, kafka):
     refused = report("topic create new --read-only", 3)
     assert (refused.changed, refused.changes[0]["outcome"]["state"], bool(refused.error)) == (
         False,
         "refused",
         True,
     )
-    admin.create = AsyncMock(side_effect=ConnectionLostError("reset"))
+    kafka.admin.create = AsyncMock(side_effect=ConnectionLostError("reset"))
     assert report("topic create new", 4).changed is None
 
 
@@ -95,10 +93,10 @@ def test_refused_change_is_no_change_and_a_lost_one_is_unknown(report, admin):
         (ErrorCode.REQUEST_TIMED_OUT, 0),
     ],
 )
-def test_dry_run_fails_only_if_kafka_rejects_the_change(report, admin, response, code):
-    admin.create = AsyncMock(return_value=ChangeResult(response))
+def test_dry_run_fails_only_if_kafka_rejects_the_change(report, kafka, response, code):
+    kafka.admin.create = AsyncMock(return_value=ChangeResult(response))
     result = report("topic create new --dry-run", code)
-    assert (result.validated, result.changed, admin.create.call_args.kwargs["validate_only"]) == (
+    assert (result.validated, result.changed, kafka.admin.create.call_args.kwargs["validate_only"]) == (
         not response,
         False,
         True,
@@ -109,11 +107,15 @@ def test_dry_run_fails_only_if_kafka_rejects_the_change(report, admin, response,
 @pytest.mark.parametrize(
     ("mode", "option"), [(Mode.ZOOKEEPER, ""), (Mode.UNKNOWN, ""), (Mode.KRAFT, "--read-only")]
 )
-def test_dry_run_sends_no_validation_that_could_do_harm(report, admin, mode, option):
-    admin.create = AsyncMock()
-    admin.mode = mode
+def test_dry_run_sends_no_validation_that_could_do_harm(report, kafka, mode, option):
+    kafka.admin.create = AsyncMock()
+    kafka.mode = mode
     result = report(f"topic create new --dry-run {option}")
-    assert (result.validated, "not validated" in result.text, admin.create.called) == (False, True, False)
+    assert (result.validated, "not validated" in result.text, kafka.admin.create.called) == (
+        False,
+        True,
+        False,
+    )
 
 
 def test_existing_topic_is_compared_with_the_request(report):
@@ -148,31 +150,33 @@ def test_audit_log_has_the_old_values_except_secrets(report, tmp_path):
     )
 
 
-def test_dry_run_does_not_trust_a_compatible_server_to_only_validate(report, admin):
-    identity = replace(asyncio.run(admin.identity()), release=KAFKA_COMPATIBLE)
-    admin.identity = AsyncMock(return_value=identity)
-    admin.create = AsyncMock()
-    assert (report("topic create new --dry-run").validated, admin.create.called) == (False, False)
+def test_dry_run_does_not_trust_a_compatible_server_to_only_validate(report, kafka):
+    identity = replace(asyncio.run(kafka.admin.identity()), release=KAFKA_COMPATIBLE)
+    kafka.admin.identity = AsyncMock(return_value=identity)
+    kafka.admin.create = AsyncMock()
+    assert (report("topic create new --dry-run").validated, kafka.admin.create.called) == (False, False)
 
 
-def test_comparison_survives_a_closed_connection(report, admin):
-    topic = admin.topics["orders"]
-    admin.topic = AsyncMock(side_effect=[topic, ConnectionLostError("closed"), topic])
+def test_comparison_survives_a_closed_connection(report, kafka):
+    topic = kafka.describe("orders")
+    kafka.admin.topic = AsyncMock(side_effect=[topic, ConnectionLostError("closed"), topic])
     assert report("topic create orders --if-not-exists --partitions 2").differences == []
 
 
 @pytest.mark.parametrize(("release", "is_sent"), [("3.0", False), ("3.2", False), ("3.3-3.4", True)])
-def test_dry_run_avoids_kraft_releases_that_ignore_validate_only(report, admin, release, is_sent):
-    admin.identity = AsyncMock(return_value=replace(asyncio.run(admin.identity()), release=release))
-    admin.create = AsyncMock(return_value=ChangeResult(0))
-    assert (report("topic create new --dry-run").validated, admin.create.called) == (is_sent, is_sent)
+def test_dry_run_avoids_kraft_releases_that_ignore_validate_only(report, kafka, release, is_sent):
+    kafka.admin.identity = AsyncMock(
+        return_value=replace(asyncio.run(kafka.admin.identity()), release=release)
+    )
+    kafka.admin.create = AsyncMock(return_value=ChangeResult(0))
+    assert (report("topic create new --dry-run").validated, kafka.admin.create.called) == (is_sent, is_sent)
     assert report("topic alter orders --partitions 3 --dry-run").validated is is_sent
 
 
 @pytest.mark.parametrize(("option", "waits"), [("", True), ("--timeout 10", False)])
-def test_typed_timeout_limits_the_wait_for_a_quota(report, admin, option, waits):
+def test_typed_timeout_limits_the_wait_for_a_quota(report, kafka, option, waits):
     throttled = ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED, throttled_s=20)
-    admin.create = AsyncMock(side_effect=[throttled, ChangeResult(ErrorCode.INVALID_CONFIG)])
+    kafka.admin.create = AsyncMock(side_effect=[throttled, ChangeResult(ErrorCode.INVALID_CONFIG)])
     assert ("Waiting 20s" in report(f"topic create new {option}", 1).text) is waits
 
 
@@ -188,15 +192,14 @@ def test_deletion_without_a_prompt_does_not_wait_for_every_replica(report, monke
      (False, False, 2, [])],
 )  # fmt: skip
 def test_moving_replica_does_not_count_toward_the_replication_factor(
-    report, admin, is_moving, is_listed, factor, actual
+    report, kafka, is_moving, is_listed, factor, actual
 ):
-    cluster = InMemoryCluster(admin, moving={("orders", 0): ((2,), (1,))} if is_moving else {})
+    kafka.fill()
+    kafka.moving = {("orders", 0): ((2,), (1,))} if is_moving else {}
     if not is_listed:
-        del cluster.admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
-    orders = admin.topics["orders"]
-    admin.topics["orders"] = replace(
-        orders, partitions=(replace(orders.partitions[0], replicas=(2, 1), isr=(1,)),)
-    )
+        kafka.disable(ApiKey.LIST_PARTITION_REASSIGNMENTS)
+    kafka.put("orders", ((2, 1),), leaders=(1,))
+    kafka.edit("orders", isr=(1,))
     found = report(f"topic create orders --if-not-exists --replication-factor {factor}").differences
     assert [one["actual"] for one in found] == actual
 
@@ -214,17 +217,17 @@ def test_duplicate_in_a_list_is_no_difference(report):
 
 
 @pytest.mark.parametrize("partitions", [1, 60])
-def test_reduced_dry_run_is_not_reported_as_validated(report, admin, partitions):
-    InMemoryQuotas(admin, {(("user", None),): {"controller_mutation_rate": 1.0}})
+def test_reduced_dry_run_is_not_reported_as_validated(report, kafka, partitions):
+    kafka.quotas = {(("user", None),): {"controller_mutation_rate": 1.0}}
     assert report(f"topic create new --partitions {partitions} --dry-run").validated is (partitions == 1)
 
 
 @pytest.mark.parametrize(
     ("is_sent", "state", "kept"), [(False, "refused", "others, third"), (True, "unknown", "third")]
 )
-def test_interrupted_deletion_is_reported_as_it_is_audited(admin, capsys, tmp_path, is_sent, state, kept):
-    admin.put("third", ((1,),))
-    delete = admin.delete
+def test_interrupted_deletion_is_reported_as_it_is_audited(kafka, capsys, tmp_path, is_sent, state, kept):
+    kafka.put("third", ((1,),))
+    delete = kafka.admin.delete
 
     async def interrupt_others(spec, **options):
         if spec.name != "others":
@@ -234,7 +237,7 @@ def test_interrupted_deletion_is_reported_as_it_is_audited(admin, capsys, tmp_pa
             await asyncio.Event().wait()
         return ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED, throttled_s=30)
 
-    admin.delete = interrupt_others
+    kafka.admin.delete = interrupt_others
     run("topic delete orders others third --confirm orders --confirm others --confirm third --json")
     output = capsys.readouterr()
     done, interrupted, skipped = (one["outcome"] for one in json.loads(output.out)["changes"])
@@ -244,21 +247,21 @@ def test_interrupted_deletion_is_reported_as_it_is_audited(admin, capsys, tmp_pa
     assert len(list(tmp_path.rglob("*others*.json"))) == is_sent
 
 
-def test_several_topics_are_created_once_each(report, admin):
+def test_several_topics_are_created_once_each(report, kafka):
     result = report("topic create one two one --partitions 2")
     assert [change["outcome"]["state"] for change in result.changes] == ["done", "done"]
-    assert [len(admin.topics[name].partitions) for name in ("one", "two")] == [2, 2]
+    assert [len(kafka.describe(name).partitions) for name in ("one", "two")] == [2, 2]
 
 
-def test_no_topic_is_created_if_one_of_the_names_is_taken_or_invalid(admin):
+def test_no_topic_is_created_if_one_of_the_names_is_taken_or_invalid(kafka):
     assert run("topic create one orders") == 1
     for names in ("a/b", "a.b a_b"):
         with pytest.raises(ConfigError):
             run(f"topic create one {names}")
-    assert "one" not in admin.topics
+    assert "one" not in kafka.topics
 
 
-def test_existing_topics_among_several_are_skipped_and_compared(report, admin):
+def test_existing_topics_among_several_are_skipped_and_compared(report, kafka):
     result = report("topic create orders one --partitions 7 --if-not-exists")
-    assert (result.changed, len(admin.topics["one"].partitions)) == (True, 7)
+    assert (result.changed, len(kafka.describe("one").partitions)) == (True, 7)
     assert [(one["topic"], one["setting"]) for one in result.differences] == [("orders", "partitions")]

@@ -30,8 +30,8 @@ from ktui.tui.cli.exits import exit_code_for
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.topics import changing
 from tests.adapters.changes.examples import EXAMPLES
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import with_groups
+from tests.adapters.changes.scenarios import topic_changes, with_groups
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.cli.changes.change_runner import executor_for, run
 from tests.tui.cli.command_tree import COMMANDS, flags_of
 
@@ -93,16 +93,16 @@ def test_every_change_command_passes_the_dry_run_flag_to_its_connection_config(
 async def test_no_operation_is_applied_in_a_dry_run(
     name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    admin = FakeAdmin()
-    EXAMPLES[name].prepare(admin)
-    executor = executor_for(admin, ConnectionConfig(is_dry_run=True), tmp_path)
+    kafka = SimulatedCluster()
+    EXAMPLES[name].prepare(kafka)
+    executor = executor_for(kafka, ConnectionConfig(is_dry_run=True), tmp_path)
     plan = await executor.plan(EXAMPLES[name].change)
     assert await execute_change(executor, plan, confirmed=plan.confirmation.expected) == 0
     assert capsys.readouterr().out.startswith(f"Would send {plan.request}\n")
     with pytest.raises(GuardError) as refused:
         await executor.apply(plan, typed=plan.confirmation.expected)
     assert refused.value.guard is GuardName.DRY_RUN
-    assert (admin.sent, admin.link.changes, (tmp_path / "audit.jsonl").exists()) == ([], [], False)
+    assert (topic_changes(kafka), kafka.changes, (tmp_path / "audit.jsonl").exists()) == ([], [], False)
 
 
 async def test_cluster_id_mismatch_is_written_to_the_audit_log_except_in_a_dry_run(tmp_path: Path) -> None:
@@ -110,21 +110,21 @@ async def test_cluster_id_mismatch_is_written_to_the_audit_log_except_in_a_dry_r
     verify = AsyncMock(side_effect=WrongClusterError("broker 1 belongs to another cluster"))
     for is_dry_run in (True, False):
         target = ConnectionConfig(is_dry_run=is_dry_run)
-        executor = ChangeExecutor(FakeAdmin(), target, paths=paths, verify_cluster=verify)
+        executor = ChangeExecutor(SimulatedCluster().admin, target, paths=paths, verify_cluster=verify)
         with pytest.raises(GuardError):
             await executor.plan(EXAMPLES["delete-topic"].change)
         assert paths.audit.exists() is not is_dry_run
 
 
 @pytest.fixture
-def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
+def kafka(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> SimulatedCluster:
     """Run commands in this process, against a cluster with the topics `orders` and `others` and two groups."""
-    admin = FakeAdmin()
-    with_groups(admin).offsets["audit"] = {}
+    kafka = SimulatedCluster()
+    with_groups(kafka).groups["audit"] = {}
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
-        executor = executor_for(admin, target, tmp_path)
+        executor = executor_for(kafka, target, tmp_path)
         yield SimpleNamespace(operator=executor, wait_until_reachable=AsyncMock(), snapshot=AsyncMock())
 
     def run_command(work: Callable[[], Coroutine[Any, Any, int]]) -> None:
@@ -143,7 +143,7 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
         "records.produce",
     ):
         monkeypatch.setattr(import_module(f"ktui.tui.cli.{name}"), "run_command", run_command)
-    return admin
+    return kafka
 
 
 @pytest.mark.parametrize(
@@ -151,17 +151,17 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
     ["topic delete orders others", "group delete billing audit", "group delete billing", "produce orders"],
 )
 def test_a_dry_run_needs_no_confirmation_or_input(
-    admin: FakeAdmin, line: str, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, line: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert run(f"{line} --dry-run --read-only") == 0
     output = capsys.readouterr()
     assert output.out.startswith("Would send ")
     assert "would be blocked: Changes are disabled in read-only mode" in output.err
-    assert (admin.sent, admin.link.changes) == ([], [])
+    assert kafka.changes == []
 
 
 def test_topic_deletion_warns_about_recent_writes_in_a_dry_run_and_in_its_prompt(
-    admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     warning = "Records were written within the last hour."
     monkeypatch.setattr(
@@ -191,7 +191,7 @@ def test_dry_run_flag_in_the_position_of_a_value_is_a_usage_error(line: str) -> 
         command_line().main(line.split(), standalone_mode=False)
 
 
-def test_dry_run_flag_is_treated_as_plain_text_if_it_follows_an_equals_sign(admin: FakeAdmin) -> None:
+def test_dry_run_flag_is_treated_as_plain_text_if_it_follows_an_equals_sign(kafka: SimulatedCluster) -> None:
     assert run("group delete billing --confirm=--dry-run") == 3
 
 
@@ -204,13 +204,15 @@ def test_dry_run_flag_is_treated_as_plain_text_if_it_follows_an_equals_sign(admi
     ],
 )
 def test_if_exists_and_if_not_exists_options_exit_0_when_there_is_nothing_to_do(
-    admin: FakeAdmin, line: str, flag: str
+    kafka: SimulatedCluster, line: str, flag: str
 ) -> None:
     assert (run(line), run(f"{line} {flag}")) == (1, 0)
-    assert (admin.sent, admin.link.changes) == ([], [])
+    assert kafka.changes == []
 
 
-def test_if_exists_option_skips_missing_topics_but_still_reports_other_errors(admin: FakeAdmin) -> None:
+def test_if_exists_option_skips_missing_topics_but_still_reports_other_errors(
+    kafka: SimulatedCluster,
+) -> None:
     assert run("topic alter orders --partitions 1 --if-exists") == 1
     assert run("topic delete missing orders --confirm missing --confirm orders --if-exists") == 0
-    assert asyncio.run(admin.topic("orders")) is None
+    assert asyncio.run(kafka.admin.topic("orders")) is None

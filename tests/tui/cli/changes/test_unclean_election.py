@@ -14,28 +14,30 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.changes.change import CLUSTER_RESOURCE
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import AdapterError
 from ktui.tui.cli.exits import exit_code_for, print_error
 from ktui.tui.cli.partitions import unclean
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_incidents import with_offline_orders
+from tests.adapters.changes.scenarios import with_offline_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.cli.changes.change_runner import executor_for, run
 
 ELECT = "partition elect --unclean orders"
 
 
 @pytest.fixture
-def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
+def kafka(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> SimulatedCluster:
     """Run the command in this process, against a cluster in which orders-0 is offline."""
-    admin = FakeAdmin()
-    with_offline_orders(admin)
+    kafka = SimulatedCluster()
+    with_offline_orders(kafka)
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
         yield SimpleNamespace(
-            operator=executor_for(admin, target, tmp_path), wait_until_reachable=AsyncMock()
+            operator=executor_for(kafka, target, tmp_path), wait_until_reachable=AsyncMock()
         )
 
     def run_command(work: Callable[[], Coroutine[Any, Any, int]]) -> None:
@@ -47,7 +49,7 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
 
     monkeypatch.setattr(unclean, "open_cluster", open_cluster)
     monkeypatch.setattr(unclean, "run_command", run_command)
-    return admin
+    return kafka
 
 
 @pytest.mark.parametrize(
@@ -61,23 +63,23 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
     ],
 )
 def test_unclean_election_is_not_sent_without_execute_and_a_confirmed_topic_name(
-    admin: FakeAdmin, options: str, code: int
+    kafka: SimulatedCluster, options: str, code: int
 ) -> None:
     assert run(f"{ELECT} {options}") == code
-    assert admin.link.changes == []
+    assert kafka.changes == []
 
 
 def test_unclean_election_reports_a_missing_permission_before_sending_anything(
-    admin: FakeAdmin, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    admin.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset()
+    kafka.granted[ResourceKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.DESCRIBE})
     assert run(f"{ELECT} --execute --confirm orders") == 1
     assert "Requires Alter on Cluster" in capsys.readouterr().err
-    assert admin.link.changes == []
+    assert kafka.changes == []
 
 
 def test_unclean_election_reports_an_unknown_number_of_lost_records_as_json_null(
-    admin: FakeAdmin, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert run(f"{ELECT} --execute --confirm orders --json") == 0
     printed = json.loads(capsys.readouterr().out)

@@ -16,9 +16,9 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes import change_command, run_change
 from ktui.tui.cli.configs import commands
 from ktui.tui.cli.configs import reading as config_reading
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
 from tests.support.clusters.foreign import Foreign
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.cli.ktui_runner import ktui
 
 
@@ -26,16 +26,16 @@ async def test_config_json_keeps_special_characters_in_values(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     value = "no\u00a0break, joined\u200d, \x1b[1m"
-    admin = FakeAdmin()
-    with_orders(admin)
-    InMemoryCluster(admin, topics={"orders": {"note": value}})
+    kafka = SimulatedCluster()
+    with_orders(kafka)
+    kafka.configs |= {"orders": {"note": value}}
 
     async def snapshot() -> None:
         return
 
     @asynccontextmanager
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
-        yield SimpleNamespace(operator=SimpleNamespace(admin=admin), snapshot=snapshot)
+        yield SimpleNamespace(operator=SimpleNamespace(admin=kafka.admin), snapshot=snapshot)
 
     monkeypatch.setattr(config_reading, "open_cluster", open_cluster)
     await config_reading.show_configs(

@@ -11,7 +11,7 @@ from typing import Any
 import click
 import pytest
 
-from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
@@ -23,9 +23,9 @@ from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.groups import changing
 from ktui.tui.cli.groups.changing import build_resets, export_offsets, has_reset_target, reset_groups
 from ktui.tui.cli.printing import print_lines
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER
+from tests.adapters.changes.scenarios import with_groups
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 NO_TARGET = {
     "to_earliest": False, "to_latest": False, "to_offset": None, "to_time": None, "shift_by": None,
@@ -34,13 +34,13 @@ NO_TARGET = {
 
 
 @pytest.fixture
-def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryGroups:
+def kafka(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> SimulatedCluster:
     """Return the groups `billing` and `audit`, both at offsets 3 and 4."""
-    admin = FakeAdmin()
-    made = with_groups(admin)
-    made.offsets["audit"] = dict(made.offsets["billing"])
+    kafka = SimulatedCluster()
+    with_groups(kafka)
+    kafka.groups["audit"] = dict(kafka.groups["billing"])
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))
+    operator = ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))
 
     async def reached() -> None:
         return None
@@ -50,7 +50,7 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryGroups:
         yield SimpleNamespace(operator=operator, wait_until_reachable=reached)
 
     monkeypatch.setattr(changing, "open_cluster", open_cluster)
-    return made
+    return kafka
 
 
 @pytest.mark.parametrize(
@@ -70,23 +70,23 @@ def test_offset_reset_requires_exactly_one_target_option_such_as_to_latest(tmp_p
 
 
 async def test_offset_export_prints_current_or_planned_offsets_without_changing_them(
-    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    groups.members["billing"] = [MEMBER]
+    kafka.members["billing"] = [MEMBER]
     assert await export_offsets(ConnectionConfig(), ["billing"], ["orders:1"]) == 0
     assert capsys.readouterr().out == "orders,1,4\n"
     changes = build_resets(["audit"], **{**NO_TARGET, "to_offset": 4})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=False) == 0
     assert capsys.readouterr().out == "orders,0,4\norders,1,4\n"
-    assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
+    assert kafka.groups["audit"] == {("orders", 0): 3, ("orders", 1): 4}
 
 
 async def test_offset_export_fails_if_acls_hide_the_offsets_of_a_consumed_topic(
-    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """A reset from the incomplete file would lose those offsets."""
-    groups.members["billing"] = [MEMBER]
-    groups.hidden = {"orders"}
+    kafka.members["billing"] = [MEMBER]
+    kafka.hidden = {"orders"}
     assert await export_offsets(ConnectionConfig(), ["audit", "billing"], []) == ExitCode.REFUSED
     assert "some offsets of billing are unknown: its committed offsets on orders" in capsys.readouterr().err
     with pytest.raises(
@@ -96,10 +96,10 @@ async def test_offset_export_fails_if_acls_hide_the_offsets_of_a_consumed_topic(
 
 
 async def test_offset_export_and_reset_warn_that_acls_may_hide_offsets(
-    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Brokers omit the offsets of hidden topics, so the result looks complete."""
-    groups.hidden = {"__consumer_offsets"}
+    kafka.hidden = {"__consumer_offsets"}
     assert await export_offsets(ConnectionConfig(), ["audit"], []) == 0
     captured = capsys.readouterr()
     assert captured.out == "orders,0,3\norders,1,4\n"
@@ -113,7 +113,7 @@ async def test_offset_export_and_reset_warn_that_acls_may_hide_offsets(
 
 
 async def test_exported_offsets_can_be_used_as_the_input_file_of_a_later_reset(
-    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], tmp_path: Path
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     changes = build_resets(["audit"], **{**NO_TARGET, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
@@ -127,35 +127,38 @@ async def test_exported_offsets_can_be_used_as_the_input_file_of_a_later_reset(
 
 
 async def test_multi_group_reset_changes_nothing_if_any_group_has_members(
-    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     changes = build_resets(["audit", "billing"], **{**NO_TARGET, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=False) == 0
-    assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   new lag 1"]
-    groups.members["billing"] = [MEMBER]
+    assert capsys.readouterr().out.splitlines()[:2] == [
+        "audit:",
+        "orders 0   3 → 9   new lag 1   next: 1970-01-01 00:00:00.009 UTC",
+    ]
+    kafka.members["billing"] = [MEMBER]
     with pytest.raises(RequestError, match="Stop the consumer first"):
         await reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
-    assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
-    groups.members.clear()
+    assert kafka.groups["audit"] == {("orders", 0): 3, ("orders", 1): 4}
+    kafka.members.clear()
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=True) == 0
-    assert groups.offsets["audit"] == groups.offsets["billing"] == {("orders", 0): 9, ("orders", 1): 9}
+    assert kafka.groups["audit"] == kafka.groups["billing"] == {("orders", 0): 9, ("orders", 1): 9}
 
 
 async def test_multi_group_reset_changes_nothing_if_permission_on_one_group_is_missing(
-    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    groups.admin.granted[SubjectKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
+    kafka.granted[ResourceKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
     changes = build_resets(["audit", "billing"], **{**NO_TARGET, "to_offset": 9})
     with pytest.raises(AuthorizationError, match="billing"):
         await reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
-    assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
+    assert kafka.groups["audit"] == {("orders", 0): 3, ("orders", 1): 4}
     assert capsys.readouterr().err.endswith("ktui: not changed: audit\n")
 
 
 async def test_failed_offset_reset_lists_the_groups_left_unchanged(
-    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    groups.errors[ApiKey.OFFSET_COMMIT] = [ErrorCode.GROUP_AUTHORIZATION_FAILED]
+    kafka.reject_next(ApiKey.OFFSET_COMMIT, ErrorCode.GROUP_AUTHORIZATION_FAILED)
     with pytest.raises(AuthorizationError):
         await reset_groups(
             ConnectionConfig(),
@@ -167,21 +170,21 @@ async def test_failed_offset_reset_lists_the_groups_left_unchanged(
 
 
 async def test_offset_export_accepts_the_same_topic_twice_with_different_partitions(
-    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await export_offsets(ConnectionConfig(), ["audit"], ["orders:0", "orders:1"]) == 0
     assert capsys.readouterr().out == "orders,0,3\norders,1,4\n"
 
 
 async def test_offset_reset_applies_the_printed_plan_despite_a_concurrent_commit(
-    groups: InMemoryGroups, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def print_and_move_on(lines: Iterable[str]) -> None:
         print_lines(lines)
-        groups.offsets["audit"] = {("orders", 0): 5, ("orders", 1): 6}
+        kafka.groups["audit"] = {("orders", 0): 5, ("orders", 1): 6}
 
     monkeypatch.setattr(changing, "print_lines", print_and_move_on)
     changes = build_resets(["audit"], **{**NO_TARGET, "shift_by": -1})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
     assert capsys.readouterr().out == "orders,0,2\norders,1,3\n"
-    assert groups.offsets["audit"] == {("orders", 0): 2, ("orders", 1): 3}
+    assert kafka.groups["audit"] == {("orders", 0): 2, ("orders", 1): 3}

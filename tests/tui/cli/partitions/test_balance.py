@@ -268,7 +268,7 @@ def test_balance_exits_2_for_unusable_arguments_such_as_an_unknown_broker(
     assert "Broker 9 does not exist" in capsys.readouterr().err
     assert run("--execute", "--save-plan", str(tmp_path)) == 2
     assert "Cannot save the plan" in capsys.readouterr().err
-    cluster.capacity = -1
+    cluster.disk_bytes = -1
     assert run("--below", "80%") == 2
     assert "do not report the size of their disks" in capsys.readouterr().err
     assert run("--json") == 0

@@ -23,17 +23,17 @@ from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, Rea
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.tui.cli.partitions import changing as partition_changing
 from ktui.tui.cli.partitions.reading import reassignments_document, throttle_notes
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster, SlowCluster, with_orders
+from tests.adapters.changes.scenarios import with_orders
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import NOW, kraft, partition, topic
 
 
 @pytest.fixture
-def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> InMemoryCluster:
-    admin = FakeAdmin()
-    with_orders(admin)
+def kafka(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> SimulatedCluster:
+    kafka = SimulatedCluster()
+    with_orders(kafka)
     operator = ChangeExecutor(
-        admin,
+        kafka.admin,
         ConnectionConfig(),
         paths=ChangePaths(tmp_path / "audit", tmp_path),
         patience=WaitPolicy(0.05, 0.005),
@@ -48,37 +48,37 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> InMemoryCluster:
         yield SimpleNamespace(operator=operator, snapshot=snapshot, wait_until_reachable=snapshot)
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)
-    return InMemoryCluster(admin)
+    return kafka
 
 
 @pytest.mark.parametrize("named", [("orders",), ("orders:0",), ()])
 async def test_reassignment_cancel_skips_partitions_that_are_not_being_reassigned(
-    cluster: InMemoryCluster, named: tuple[str, ...], capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, named: tuple[str, ...], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    cluster.moving = {("orders", 0): ((3,), (1,))}
+    kafka.moving = {("orders", 0): ((3,), (1,))}
     assert await partition_changing.cancel(ConnectionConfig(), named) == 0
-    assert cluster.moving == {}
+    assert kafka.moving == {}
     assert "Cancelled the reassignment of 1 partition." in "".join(capsys.readouterr())
 
 
 @pytest.mark.parametrize("named", [("orders", "orders:1"), ("orders:1", "orders")])
 async def test_cancel_applies_to_the_whole_topic_even_if_one_of_its_partitions_is_also_given(
-    cluster: InMemoryCluster, named: tuple[str, ...]
+    kafka: SimulatedCluster, named: tuple[str, ...]
 ) -> None:
-    cluster.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((3,), (1,))}
+    kafka.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((3,), (1,))}
     assert await partition_changing.cancel(ConnectionConfig(), named) == 0
-    assert cluster.moving == {}
+    assert kafka.moving == {}
 
 
 async def test_cancelling_reassignments_of_one_topic_leaves_those_of_other_topics_running(
-    cluster: InMemoryCluster, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    cluster.moving = {("orders", 0): ((3,), (1,))}
+    kafka.moving = {("orders", 0): ((3,), (1,))}
     assert await partition_changing.cancel(ConnectionConfig(), ("others",)) == 0
     assert "No reassignments are running." in "".join(capsys.readouterr())
     with pytest.raises(RequestError, match="Topic nobody does not exist"):
         await partition_changing.cancel(ConnectionConfig(), ("nobody",))
-    assert cluster.moving
+    assert kafka.moving
 
 
 async def test_leader_election_exits_1_if_acls_hide_every_topic(
@@ -101,7 +101,7 @@ async def test_leader_election_exits_1_if_acls_hide_every_topic(
 
 @pytest.mark.parametrize("is_in_a_file", [True, False])
 async def test_reassign_ignores_plan_entries_for_topics_that_were_not_requested(
-    is_in_a_file: bool, cluster: InMemoryCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    is_in_a_file: bool, kafka: SimulatedCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "moves.json"
     rows = [{"topic": name, "partition": 0, "replicas": [3, 1]} for name in ("orders", "others")]
@@ -144,10 +144,12 @@ def test_reassign_rejects_two_assignments_for_the_same_partition() -> None:
 
 
 async def test_reassign_with_no_wait_exits_4_if_kafka_rejects_some_partitions(
-    cluster: InMemoryCluster, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    slow = SlowCluster(cluster.admin, kept={("others", 0)})
-    slow.moving = {("others", 0): ((3,), (1,))}
+    kafka.fill()
+    kafka.copies_slowly = True
+    kafka.uncancellable = {("others", 0)}
+    kafka.moving = {("others", 0): ((3,), (1,))}
     wanted = ReassignmentRequest(moves=("orders:0=3:1", "others:0=3:1"))
     assert (
         await partition_changing.reassign(
@@ -161,7 +163,7 @@ async def test_reassign_with_no_wait_exits_4_if_kafka_rejects_some_partitions(
 
 
 async def test_empty_reassignment_file_changes_nothing(
-    cluster: InMemoryCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "moves.json"
     file.write_text('{"version": 1, "partitions": []}')

@@ -23,8 +23,7 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.placement.model import Move
 from ktui.tui.cli.partitions import reading
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import kraft
 
 
@@ -32,15 +31,17 @@ from tests.tui.builders import kraft
 async def test_ktui_suggests_resuming_an_interrupted_balance_rather_than_clearing_its_throttle(
     state: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    admin = FakeAdmin()
-    InMemoryCluster(admin)
-    await alter_throttle_configs(admin, ConfigOwner.broker(1), {LEADER_RATE: "1000"}, 1)
-    operator = ChangeExecutor(admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
-    snapshot = AsyncMock(return_value=replace(kraft([]), cluster_id=admin.cluster_id))
+    kafka = SimulatedCluster()
+    kafka.fill()
+    await alter_throttle_configs(kafka.admin, ConfigOwner.broker(1), {LEADER_RATE: "1000"}, 1)
+    operator = ChangeExecutor(
+        kafka.admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path)
+    )
+    snapshot = AsyncMock(return_value=replace(kraft([]), cluster_id=kafka.cluster_id))
     cluster = SimpleNamespace(operator=operator, snapshot=snapshot)
     monkeypatch.setattr(reading, "open_cluster", lambda _target: nullcontext(cluster))
     moves = [Move(("orders", 0), (1,), (2,), None)]
-    journal = MoveJournal.create(tmp_path, admin.cluster_id, moves, BatchSettings(1000))
+    journal = MoveJournal.create(tmp_path, kafka.cluster_id, moves, BatchSettings(1000))
     if state != "absent":
         async with open_journal(journal):
             if state == "damaged":

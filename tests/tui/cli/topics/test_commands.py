@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import asyncio
 import io
 import itertools
 import json
@@ -35,6 +36,7 @@ from ktui.tui.cli.topics.changing import delete_topics
 from ktui.tui.cli.topics.commands import create_topic
 from ktui.tui.cli.topics.describing import describe_topics
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
+from tests.adapters.changes.scenarios import topic_changes
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.programs.commands import run_command
 from tests.tui.cli.topics.topic_stage import ID, Stage, stage
@@ -218,16 +220,16 @@ async def test_topic_create_sends_the_request_and_prints_the_outcome(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await create(stage, "new --partitions 2 --replication-factor 3 --config a=b") == 0
-    assert stage.admin.sent == [CreateTopic("new", 2, 3, {"a": "b"})]
+    assert topic_changes(stage.kafka) == [CreateTopic("new", 2, 3, {"a": "b"})]
     assert capsys.readouterr().out == "Created new: 2 partitions, replication factor 3.\n"
 
 
 async def test_topic_create_with_validate_only_creates_nothing(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    stage.admin.answer = ChangeResult(partitions=6, replication_factor=3)
+    stage.kafka.properties["num.partitions"] = "6"
     assert await create(stage, "new --validate-only") == 0
-    assert stage.admin.sent == []
+    assert stage.kafka.changes == []
     assert "can be created with 6 partitions and replication factor 3. Nothing" in capsys.readouterr().out
 
 
@@ -239,8 +241,9 @@ async def test_topic_create_refuses_a_name_that_collides_with_an_existing_topic(
 async def test_topic_create_exits_4_if_a_new_partition_gets_no_leader(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    stage.admin.takes_effect = False
-    stage.admin.on_change = lambda: stage.admin.put("new", ((1,),), leaderless=(0,))
+    stage.kafka.on_change = lambda: asyncio.get_running_loop().call_soon(
+        partial(stage.kafka.edit, "new", leader=-1)
+    )
     assert await create(stage, "new --partitions 1 --replication-factor 1") == 4
     captured = capsys.readouterr()
     assert captured.out == ""
@@ -258,8 +261,8 @@ async def test_topic_create_refuses_invalid_options(stage: Stage) -> None:
 
 @pytest.fixture
 def two(stage: Stage) -> Stage:
-    stage.admin.put("a", ((1, 2),))
-    stage.admin.put("b", ((1, 2),), topic_id=bytes(range(16, 32)))
+    stage.kafka.put("a", ((1, 2),))[0].size = 4096
+    stage.kafka.put("b", ((1, 2),), topic_id=bytes(range(16, 32)))
     return stage
 
 
@@ -267,7 +270,7 @@ async def test_topic_delete_succeeds_when_each_name_is_confirmed(
     two: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert await delete_topics(two.target, ["a", "b"], ["b", "a"]) == 0
-    assert two.admin.topics == {}
+    assert two.kafka.topics == {}
     assert capsys.readouterr().out == "Deleted a.\nDeleted b.\n"
 
 
@@ -294,15 +297,15 @@ async def test_topic_delete_with_a_backup_prints_the_restore_command(
 async def test_multi_topic_delete_stops_at_the_first_failure_and_lists_the_remaining_topics(
     two: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    two.admin.put("c", ((1, 2),))
-    delete = two.admin.delete
+    two.kafka.put("c", ((1, 2),))
+    delete = two.kafka.admin.delete
 
     async def only_a(spec: DeleteTopic, *, timeout_s: float, before_retry=None) -> ChangeResult:
         if spec.name == "a":
             return await delete(spec, timeout_s=timeout_s)
         raise NoResponseError("no controller")
 
-    two.admin.delete = only_a  # type: ignore[method-assign]
+    two.kafka.admin.delete = only_a  # type: ignore[method-assign]
     with pytest.raises(NoResponseError, match="b was not deleted: no controller"):
         await delete_topics(two.target, ["a", "b", "c"], ["a", "b", "c"])
     captured = capsys.readouterr()
@@ -321,7 +324,7 @@ async def test_slow_multi_topic_delete_refuses_an_outdated_plan_only_after_a_pro
     monkeypatch.setattr(Precondition, "verify", outdated)
     with pytest.raises(GuardError) if kept else nullcontext():
         await delete_topics(two.target, ["a", "b"], confirmed)
-    assert list(two.admin.topics) == kept
+    assert list(two.kafka.topics) == kept
 
 
 @pytest.mark.parametrize("confirmed", [[], ["a"], ["a", "x"], ["a", "B"]])
@@ -331,7 +334,7 @@ async def test_topic_delete_without_a_terminal_deletes_nothing_unless_every_topi
     monkeypatch.setattr(sys, "stdin", io.StringIO(""))
     with pytest.raises(GuardError, match="Nothing was deleted"):
         await delete_topics(two.target, ["a", "b"], confirmed)
-    assert two.admin.sent == []
+    assert two.kafka.changes == []
 
 
 @pytest.mark.parametrize("typed", ["a\nb\n", "a\nb"])
@@ -354,26 +357,26 @@ async def test_multi_topic_delete_deletes_nothing_if_a_name_is_mistyped(
     monkeypatch.setattr(run_change, "is_interactive", lambda: True)
     with pytest.raises(GuardError):
         await delete_topics(two.target, ["a", "b"], [])
-    assert two.admin.sent == []
+    assert two.kafka.changes == []
 
 
 async def test_multi_topic_delete_deletes_nothing_if_a_topic_is_protected(two: Stage) -> None:
     with pytest.raises(GuardError, match="b is protected"):
         await delete_topics(ConnectionConfig(protected_topics=("b",)), ["a", "b"], ["a", "b"])
-    assert two.admin.sent == []
+    assert two.kafka.changes == []
 
 
 async def test_multi_topic_delete_deletes_nothing_if_a_topic_does_not_exist(two: Stage) -> None:
     with pytest.raises(RequestError, match="Topic c does not exist"):
         await delete_topics(two.target, ["a", "c"], ["a", "c"])
-    assert two.admin.sent == []
+    assert two.kafka.changes == []
 
 
 async def test_topic_delete_exits_4_if_a_zookeeper_cluster_only_queues_the_deletion(
     two: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    two.admin.mode = Mode.ZOOKEEPER
-    two.admin.marked["a"] = True
+    two.kafka.mode = Mode.ZOOKEEPER
+    two.kafka.marked_for_deletion.add("a")
     assert await delete_topics(two.target, ["a"], ["a"]) == 4
     captured = capsys.readouterr()
     assert captured.out == ""

@@ -1,4 +1,4 @@
-"""A fake cluster for the topic commands."""
+"""A simulated cluster for the topic commands."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.topics import changing as topic_changing
 from ktui.tui.cli.topics import describing
 from ktui.tui.cli.topics import reading as topic_reading
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.tables import build_table
 
 ID = bytes(range(16))
@@ -75,7 +75,7 @@ class FakeCluster:
 
 @dataclass
 class Stage:
-    admin: FakeAdmin = field(default_factory=FakeAdmin)
+    kafka: SimulatedCluster = field(default_factory=SimulatedCluster)
     target: ConnectionConfig = field(default_factory=ConnectionConfig)
     users: dict[str, TopicUsers] = field(default_factory=lambda: defaultdict(TopicUsers))
 
@@ -89,7 +89,9 @@ def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
         paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
         patience = WaitPolicy(0.05, 0.005)
         yield FakeCluster(
-            ChangeExecutor(made.admin, target, paths=paths, patience=patience, snapshot=lambda: SNAPSHOT)
+            ChangeExecutor(
+                made.kafka.admin, target, paths=paths, patience=patience, snapshot=lambda: SNAPSHOT
+            )
         )
 
     for module in (run_change, topic_changing, topic_reading, describing):

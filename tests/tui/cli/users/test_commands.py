@@ -20,19 +20,20 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes import change_command, run_change
 from ktui.tui.cli.users.commands import user
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_users import NEW, InMemoryUsers, with_users
+from tests.adapters.changes.scenarios import with_users
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.users import NEW
 
 WHERE = ("-b", "127.0.0.1:9092")
 
 
 @pytest.fixture
-def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryUsers:
+def kafka(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> SimulatedCluster:
     """Return users in which `ann` has a SCRAM-SHA-256 password."""
-    admin = FakeAdmin()
-    made = with_users(admin)
+    kafka = SimulatedCluster()
+    with_users(kafka)
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))
+    operator = ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))
 
     async def reached() -> None:
         return None
@@ -43,7 +44,7 @@ def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> InMemoryUsers:
 
     monkeypatch.setattr(run_change, "open_cluster", open_cluster)
     monkeypatch.setattr(change_command, "run_command", lambda work: asyncio.run(work()))
-    return made
+    return kafka
 
 
 def run(*words: str) -> object:
@@ -70,34 +71,34 @@ def typing(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
 
 
 def test_scram_password_can_be_read_from_a_file_or_from_the_output_of_a_command(
-    users: InMemoryUsers, tmp_path: Path
+    kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
     file = tmp_path / "password"
     file.write_text(f"{NEW}\n")
     file.chmod(0o600)
     run("set", "bob", "--password-file", str(file), "--mechanism", "scram-sha-256", "--iterations", "5000")
-    assert users.users["bob"] == {"SCRAM-SHA-256": (5000, NEW)}
+    assert kafka.users["bob"] == {"SCRAM-SHA-256": (5000, NEW)}
     run("set", "ann", "--password-command", f"cat '{file}'")
-    assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
+    assert kafka.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
     file.chmod(0o644)
     with pytest.raises(ConfigError, match=r"--password-file: .* is accessible to other users.*chmod 600"):
         run("set", "bob", "--password-file", str(file))
 
 
 def test_user_set_requires_the_prompted_password_to_be_typed_identically_twice(
-    users: InMemoryUsers, typing: Callable[..., list[str]]
+    kafka: SimulatedCluster, typing: Callable[..., list[str]]
 ) -> None:
     prompts = typing(NEW, NEW)
     run("set", "bob")
     assert prompts == ["Password: ", "Confirm password: "]
-    assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
+    assert kafka.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
     typing(NEW, "another")
     with pytest.raises(ConfigError, match=r"Passwords do not match\. Nothing was changed"):
         run("set", "ann")
     typing("")
     with pytest.raises(ConfigError, match="No password was entered"):
         run("set", "ann")
-    assert len(users.admin.link.changes) == 1
+    assert len(kafka.changes) == 1
 
 
 @pytest.mark.parametrize(
@@ -114,7 +115,7 @@ def test_user_set_requires_the_prompted_password_to_be_typed_identically_twice(
     ],
 )
 def test_invalid_user_options_are_refused_before_the_password_prompt(
-    users: InMemoryUsers, typing: Callable[..., list[str]], words: tuple[str, ...], why: str
+    kafka: SimulatedCluster, typing: Callable[..., list[str]], words: tuple[str, ...], why: str
 ) -> None:
     prompts = typing()
     with pytest.raises(click.UsageError, match=why):
@@ -123,7 +124,7 @@ def test_invalid_user_options_are_refused_before_the_password_prompt(
 
 
 def test_user_set_requires_a_password_file_or_command_if_there_is_no_terminal(
-    users: InMemoryUsers, monkeypatch: pytest.MonkeyPatch
+    kafka: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sys.stdin, "isatty", lambda: False)
     with pytest.raises(click.UsageError, match="Use --password-file or --password-command"):
@@ -131,8 +132,8 @@ def test_user_set_requires_a_password_file_or_command_if_there_is_no_terminal(
 
 
 def test_user_delete_removes_the_scram_user_when_the_name_is_confirmed(
-    users: InMemoryUsers, capsys: pytest.CaptureFixture[str]
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     run("delete", "ann", "--confirm", "ann")
     assert capsys.readouterr().out == "Deleted user ann.\n"
-    assert users.users == {}
+    assert kafka.users == {}

@@ -8,7 +8,7 @@ from uuid import UUID
 
 from ktui.adapters.cluster.model import Quorum
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from tests.adapters.changes.in_memory_quorum import InMemoryQuorum
+from tests.adapters.changes.scenarios import with_quorum
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, replaced_voter, replica
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, opened
@@ -18,8 +18,8 @@ async def test_voters_can_be_removed_and_added_from_the_quorum_screen(
     tmp_path: Path,
 ) -> None:
     stage = Stage(tmp_path)
-    little = InMemoryQuorum(stage.admin)
-    voters = tuple(replica(node, topic_id_text(UUID(int=node).bytes)) for node in sorted(little.voters))
+    kafka = with_quorum(stage.kafka)
+    voters = tuple(replica(node, topic_id_text(UUID(int=node).bytes)) for node in sorted(kafka.voters))
     async with console(replace(SNAPSHOT, quorum=Quorum(101, 7, 50, voters, ())), cluster=stage.cluster) as ui:
         await ui.press("9", "down", "colon")
         await ui.type("delete-voter")
@@ -33,12 +33,12 @@ async def test_voters_can_be_removed_and_added_from_the_quorum_screen(
         await ui.type("add-voter 104")
         await opened(ui, "enter")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "CONTROLLER://c104:9093" in ui.text)
+        await ui.until(lambda: "CONTROLLER://127.0.0.1:9104" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Added controller 104" in ui.text)
 
-    assert little.voters == {101, 103, 104}
+    assert kafka.voters == {101, 103, 104}
 
 
 async def test_quorum_screen_shows_directory_ids_if_a_node_is_listed_twice() -> None:

@@ -15,9 +15,8 @@ from ktui.adapters.records.resend.lookups import NewerRecords
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.tui.dialogs.records import produce_form
 from ktui.tui.views.resend import form
-from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 from tests.adapters.changes.keyed_records import KEYS, fill
+from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.group_builders import view
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail, tail_of
@@ -206,11 +205,13 @@ async def test_down_key_in_the_resend_form_moves_to_the_end_of_a_long_json_value
 async def test_resend_with_a_new_key_asks_for_a_partition_if_no_known_partitioner_matches(
     tails: Tails, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    admin = FakeAdmin()
-    fill(admin, lambda key: key[-1], topic="orders")
+    kafka = SimulatedCluster()
+    fill(kafka, lambda key: key[-1], topic="orders")
     key = KEYS[0]
     partition = key[-1] % 6
-    operator = ChangeExecutor(admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
+    operator = ChangeExecutor(
+        kafka.admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path)
+    )
     cluster = Mock(operator=Mock(plan=operator.plan, apply=AsyncMock()))
     monkeypatch.setattr(form, "write", lambda _, change: produce_form.write(cluster, change))
     async with tail_of(tails) as ui:
@@ -231,12 +232,13 @@ async def test_resend_with_a_new_key_asks_for_a_partition_if_no_known_partitione
 async def test_new_record_with_a_text_key_among_long_keys_must_be_sent_twice(
     tails: Tails, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    admin = FakeAdmin()
+    kafka = SimulatedCluster()
     write = produce_form.write
-    logs = InMemoryDeadLetters(admin)
-    logs.make("orders", 1)
-    logs.put(("orders", 0), (7).to_bytes(8), b"v")
-    operator = ChangeExecutor(admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
+    kafka.put("orders", ((1,),))
+    kafka.append(("orders", 0), (7).to_bytes(8), b"v")
+    operator = ChangeExecutor(
+        kafka.admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path)
+    )
     monkeypatch.setattr(produce_form, "write", lambda _, change: write(Mock(operator=operator), change))
     async with tail_of(tails) as ui:
         await publish_tail(ui, tails.last, [PAID])
@@ -248,4 +250,4 @@ async def test_new_record_with_a_text_key_among_long_keys_must_be_sent_twice(
         await ui.until(lambda: "are binary" in ui.text)
         await ui.press("ctrl+s")
         await ui.until(lambda: "Produce a record" not in ui.text)
-    assert [each.key for each in admin.writer_made.stored] == [b"7"]
+    assert [each.key for each in kafka.read("orders")[1:]] == [b"7"]

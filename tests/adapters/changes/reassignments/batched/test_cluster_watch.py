@@ -20,8 +20,8 @@ async def test_under_replication_check_rescans_only_the_topics_whose_metadata_ch
 ) -> None:
     for name in "abcd":
         cluster.put(name, ((1, 2),))
-        cluster.edit((name, 0), isr=(1,))
-    watch = ReplicationWatch(cluster)
+        cluster.edit(name, 0, isr=(1,))
+    watch = ReplicationWatch(cluster.admin)
     examined = list[bytes]()
     await watch.refresh(IDLE)
     original = cluster_watch._lagging_replicas
@@ -31,7 +31,7 @@ async def test_under_replication_check_rescans_only_the_topics_whose_metadata_ch
         return original(table)
 
     monkeypatch.setattr(cluster_watch, "_lagging_replicas", counting)
-    cluster.edit(("b", 0), isr=(2, 1), leader=2)
+    cluster.edit("b", 0, isr=(2, 1), leader=2)
     del cluster.topics["c"]
     await watch.refresh(IDLE)
     assert (len(examined), watch.under_replicated(IDLE)) == (1, {("a", 0), ("d", 0)})
@@ -50,7 +50,7 @@ async def test_under_replication_check_backs_off_if_metadata_reads_are_slow(
         now[0] += 1
 
     cluster.before_request = take_a_second
-    watch = ReplicationWatch(cluster)
+    watch = ReplicationWatch(cluster.admin)
     while now[0] < 25:
         await watch.refresh(IDLE)
         now[0] += 1

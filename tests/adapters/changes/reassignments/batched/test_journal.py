@@ -150,8 +150,8 @@ async def test_resumed_reassignment_pauses_if_an_isr_shrank_while_ktui_was_not_r
     cluster.put("other", ((2, 3),))
     journal = await killed_in_second_move(cluster)
     cluster.copying["orders", 1].ticks_left = 0
-    cluster.edit(("other", 0), isr=(2,))
-    cluster.on_report = lambda text: cluster.edit(("other", 0), isr=(2, 3)) if "Paused" in text else None
+    cluster.edit("other", 0, isr=(2,))
+    cluster.on_report = lambda text: cluster.edit("other", 0, isr=(2, 3)) if "Paused" in text else None
     await run_moves(cluster.context, journal)
     assert any(report.startswith("Paused: other-0 became under-replicated") for report in cluster.reports)
 
@@ -226,12 +226,12 @@ async def test_resuming_a_partly_cancelled_batched_reassignment_finishes_the_can
     if "down" in obstacle:
         cluster.stop(2)
     else:
-        cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
+        cluster.reject(ApiKey.ALTER_PARTITION_REASSIGNMENTS, ErrorCode.INVALID_REPLICA_ASSIGNMENT)
     for _ in range(2):  # The first attempt may run out of time before it sees that the move is cancelled.
         evidence = await abandon_moves(cluster.context, journal)
     assert evidence.messages[0].startswith(f"The cancellation is incomplete: {obstacle}")
     cluster.restart(2)
-    cluster.codes.clear()
+    cluster.restore()
     evidence = await run_moves(replace(cluster.context, patience=WaitPolicy(10, 0.001)), journal)
     assert evidence.done.startswith("Cancelled")
     assert (cluster.throttles, len(cluster.started)) == (EARLIER, 2)
@@ -280,7 +280,7 @@ async def test_batched_reassignment_does_not_start_if_the_journal_or_rollback_fi
     (cluster.state_directory / directory).touch()
     with pytest.raises(ConfigError, match=r"annot (save|write) the"):
         await cluster.run(cluster.plan(((1,), (2,))))
-    assert (cluster.started, cluster.settings) == ([], {})
+    assert (cluster.started, cluster.throttles) == ([], {})
 
 
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "cancel"])

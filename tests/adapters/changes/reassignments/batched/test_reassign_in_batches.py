@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.changes.change import CLUSTER_RESOURCE
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.cancel_balance import CancelBalance
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
@@ -28,7 +29,7 @@ MOVES = {("orders", index): (1, 4) for index in range(3)}
 def executor(cluster: ReassigningCluster) -> ChangeExecutor:
     cluster.put("orders", ((1, 2),) * 3)
     paths = ChangePaths(cluster.state_directory / "audit.jsonl", cluster.state_directory / "deleted")
-    return ChangeExecutor(cluster, ConnectionConfig(), paths=paths, patience=cluster.context.patience)
+    return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=cluster.context.patience)
 
 
 async def run(executor: ChangeExecutor, change: Reassign) -> ChangeOutcome:
@@ -95,7 +96,7 @@ async def test_plan_warns_of_an_inexact_rollback_file_if_running_reassignments_c
 async def test_a_refused_reassignment_leaves_no_rollback_file(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
-    cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
+    cluster.reject(ApiKey.ALTER_PARTITION_REASSIGNMENTS, ErrorCode.INVALID_REPLICA_ASSIGNMENT)
     with pytest.raises(RequestError):
         await run(executor, Reassign(MOVES))
     assert rollback_files(cluster) == []
@@ -137,7 +138,7 @@ async def test_alter_configs_permission_is_needed_to_resume_or_cancel_a_throttle
 ) -> None:
     plan = await executor.plan(Reassign(MOVES, throttle, moves_per_broker=1))
     assert isinstance(plan.change, Reassign)
-    cluster.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.ALTER})
+    cluster.granted[ResourceKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.ALTER})
     for change in (ResumeBalance(journal=plan.change.journal), CancelBalance(plan.change.journal)):
         assert bool((await executor.plan(change)).refusals) == (throttle is not None)
 
@@ -187,7 +188,7 @@ async def test_repeated_reassignment_needs_no_room_for_what_it_has_copied(
     for key, replicas in MOVES.items():
         cluster.reassign(key, replicas)
     cluster.strays = {(4, ("orders", 0)), (4, ("orders", 1))}
-    cluster.sizes["orders", 0] = 2 * SIZE
+    cluster.row(("orders", 0)).size = 2 * SIZE
     assert not (await executor.plan(Reassign(MOVES, 5_000, limit=1.0, has_limit=has_limit))).refusals
 
 
@@ -216,7 +217,7 @@ async def test_suggested_resume_and_cancel_commands_include_the_current_profile(
     cluster.put("orders", ((1, 2),) * 3)
     paths = ChangePaths(cluster.state_directory / "audit.jsonl", cluster.state_directory / "deleted")
     executor = ChangeExecutor(
-        cluster, ConnectionConfig(name="eu prod"), paths=paths, patience=cluster.context.patience
+        cluster.admin, ConnectionConfig(name="eu prod"), paths=paths, patience=cluster.context.patience
     )
     change = Reassign(MOVES, 5_000, moves_per_broker=1)
     plan = await executor.plan(change)

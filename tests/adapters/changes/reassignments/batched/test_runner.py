@@ -8,6 +8,7 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.reassignments.batched import cluster_watch, scheduler
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings
 from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
@@ -27,12 +28,12 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.placement.model import Move, Replicas
-from tests.adapters.changes.fake_admin import SECOND_ID
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import (
     SETTINGS,
     SIZE,
     ReassigningCluster,
 )
+from tests.support.clusters.simulated.state import SECOND_ID
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 TO_FOUR = ((1, 2), (1, 4))
@@ -144,7 +145,7 @@ async def test_batched_reassignment_sets_the_destination_log_directory_before_st
     cluster.directories = ("/a", "/b")
     first, second = cluster.plan(TO_FOUR, TO_FOUR)
     seen: list[str] = []
-    cluster.on_start = lambda key: seen.append(cluster.named_dirs[4, key])
+    cluster.on_start = lambda key: seen.append(cluster.chosen_directories[4, key])
     evidence = await cluster.run([replace(first, log_dirs={4: "/b"}), replace(second, log_dirs={4: "/c"})])
     assert seen == ["/b"]
     assert "Skipped orders-1: log directory /c of broker 4 is offline, cordoned or gone." in evidence.notes
@@ -153,7 +154,7 @@ async def test_batched_reassignment_sets_the_destination_log_directory_before_st
 async def test_partition_is_not_reassigned_if_the_broker_refuses_its_log_directory(
     cluster: ReassigningCluster,
 ) -> None:
-    cluster.codes[ApiKey.ALTER_REPLICA_LOG_DIRS] = ErrorCode.KAFKA_STORAGE_ERROR
+    cluster.reject(ApiKey.ALTER_REPLICA_LOG_DIRS, ErrorCode.KAFKA_STORAGE_ERROR)
     evidence = await cluster.run([replace(cluster.plan(TO_FOUR)[0], log_dirs={4: "/data"})])
     assert (cluster.started, evidence.is_complete) == ([], False)
     assert "broker 4 refused log directory /data" in evidence.notes[0]
@@ -166,7 +167,7 @@ async def test_move_is_skipped_if_the_partition_has_grown_too_large_for_the_dest
     moves = cluster.plan(TO_FOUR, TO_FOUR, TO_FOUR, TO_FOUR)
     cluster.duration = lambda key: duration if key == FIRST else 1
     cluster.other_bytes[4] = 81 * SIZE
-    cluster.sizes[THIRD] = 2 * SIZE + 1  # It has grown since the plan was made.
+    cluster.row(THIRD).size = 2 * SIZE + 1  # It has grown since the plan was made.
     evidence = await cluster.run(moves)
     assert cluster.started == [FIRST, SECOND, ("orders", 3)]
     assert (evidence.done, evidence.is_complete) == ("Reassigned 3 of 4 partitions.", False)
@@ -180,7 +181,7 @@ async def test_move_is_skipped_if_another_reassignment_will_fill_the_destination
     cluster.duration = lambda key: 1_000 if key[0] == "other" else 1
     cluster.reassign(("other", 0), (4,))
     cluster.other_bytes[4] = 80 * SIZE
-    cluster.sizes["other", 0] = 4 * SIZE
+    cluster.row(("other", 0)).size = 4 * SIZE
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), BatchSettings(None))
     assert cluster.started == [FIRST]
     assert evidence.notes == ("Skipped orders-1: the disk of broker 4 would be more than 85% full.",)
@@ -205,9 +206,9 @@ async def test_batched_reassignment_pauses_when_a_partition_becomes_under_replic
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("other", ((2, 3), (2, 3)))
-    cluster.edit(("other", 0), isr=(2,))
-    on_first_start(cluster, lambda: cluster.edit(("other", 1), isr=(2,)))
-    started = recover_during_pause(cluster, lambda: cluster.edit(("other", 1), isr=(3, 2)))
+    cluster.edit("other", 0, isr=(2,))
+    on_first_start(cluster, lambda: cluster.edit("other", 1, isr=(2,)))
+    started = recover_during_pause(cluster, lambda: cluster.edit("other", 1, isr=(3, 2)))
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
     assert (started, evidence.done) == ([1], "Reassigned 2 partitions.")
     pauses = {report.partition(". ")[0] for report in cluster.reports if report.startswith("Paused")}
@@ -230,9 +231,9 @@ async def test_batched_reassignment_pauses_if_a_recovered_partition_becomes_unde
     cluster: ReassigningCluster,
 ) -> None:
     cluster.put("other", ((2, 3),))
-    cluster.edit(("other", 0), isr=(2,))
-    cluster.on_start = lambda key: cluster.edit(("other", 0), isr=(2,) if key == SECOND else (2, 3))
-    started = recover_during_pause(cluster, lambda: cluster.edit(("other", 0), isr=(2, 3)))
+    cluster.edit("other", 0, isr=(2,))
+    cluster.on_start = lambda key: cluster.edit("other", 0, isr=(2,) if key == SECOND else (2, 3))
+    started = recover_during_pause(cluster, lambda: cluster.edit("other", 0, isr=(2, 3)))
     await cluster.run(cluster.plan(TO_FOUR, TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
     assert started == [2]
 
@@ -265,8 +266,8 @@ async def test_draining_a_dead_broker_moves_partitions_with_a_leader_and_skips_o
 ) -> None:
     moves = cluster.plan(TO_FOUR, ((2,), (4,)))
     cluster.stop(2)
-    cluster.edit(FIRST, isr=(1,))
-    cluster.edit(SECOND, leader=-1)
+    cluster.edit(*FIRST, isr=(1,))
+    cluster.edit(*SECOND, leader=-1)
     evidence = await cluster.run(moves)
     assert (cluster.started, cluster.throttles) == ([FIRST], {})
     assert evidence.notes[0] == "Skipped orders-1: the partition has no leader to copy from."
@@ -276,7 +277,7 @@ def plan_with_broker_2_dead(cluster: ReassigningCluster, *pairs: tuple[Replicas,
     moves = cluster.plan(*pairs)
     cluster.stop(2)
     for move in moves:
-        cluster.edit(move.partition, isr=tuple(broker for broker in move.before if broker != 2))
+        cluster.edit(*move.partition, isr=tuple(broker for broker in move.before if broker != 2))
     return moves
 
 
@@ -330,7 +331,7 @@ async def test_move_waiting_for_a_dead_broker_is_throttled_again_if_its_new_repl
             throttled.append(cluster.throttles.get("orders", {}).get(FOLLOWER_REPLICAS))
         if cluster.ticks == 10:
             cluster.stop(4)
-            cluster.edit(FIRST, isr=(1,))
+            cluster.edit(*FIRST, isr=(1,))
         elif cluster.ticks == 20:
             cluster.restart(2)
             cluster.restart(4)
@@ -348,7 +349,7 @@ async def test_reassignment_waiting_for_a_lagging_replica_counts_toward_the_conc
 
     def fall_behind(key: TopicPartition) -> None:
         overlaps.append(len(cluster.copying) > 1)
-        cluster.edit(key, isr=(1, 4))
+        cluster.edit(*key, isr=(1, 4))
 
     cluster.on_start = fall_behind
     await cluster.run(cluster.plan(KEEPING_TWO, KEEPING_TWO), ONE_AT_A_TIME)
@@ -366,7 +367,7 @@ async def test_reassignment_that_completes_despite_a_dead_replica_is_not_reporte
     def list_once_more() -> None:
         if cluster.ticks == 2:
             cluster.reassign(FIRST, (4, 2))
-            cluster.edit(FIRST, replicas=(4, 2), isr=(4,), leader=4)
+            cluster.edit(*FIRST, replicas=(4, 2), isr=(4,), leader=4)
 
     cluster.before_request = complete_between_reads
     cluster.on_tick = list_once_more
@@ -464,13 +465,13 @@ async def test_batched_reassignment_moves_each_partition_exactly_once_despite_lo
 async def test_batched_reassignment_retries_and_completes_after_a_controller_change(
     cluster: ReassigningCluster, code: int
 ) -> None:
-    cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = code
+    cluster.reject(ApiKey.ALTER_PARTITION_REASSIGNMENTS, code)
     attempts: list[ApiKey] = []
 
     def elect_controller(api: ApiKey) -> None:
         attempts.append(api)
         if attempts.count(ApiKey.ALTER_PARTITION_REASSIGNMENTS) == 3:
-            cluster.codes.clear()
+            cluster.restore()
 
     cluster.after_change = elect_controller
     evidence = await cluster.run(cluster.plan(TO_FOUR))
@@ -497,7 +498,7 @@ def recreate_topic(cluster: ReassigningCluster) -> None:
             "orders-0: someone else started another reassignment",
         ),
         (
-            lambda cluster: cluster.edit(SECOND, replicas=(1, 3), isr=(1, 3)),
+            lambda cluster: cluster.edit(*SECOND, replicas=(1, 3), isr=(1, 3)),
             "orders-1: someone else changed the replicas",
         ),
     ],
@@ -522,7 +523,7 @@ async def test_cancelled_move_is_detected_even_if_stale_metadata_still_lists_the
         if cluster.ticks == 2:
             cluster.copying.clear()
         elif cluster.ticks == 3:
-            cluster.edit(FIRST, replicas=(1, 2))
+            cluster.edit(*FIRST, replicas=(1, 2))
 
     cluster.on_tick = cancel_with_stale_metadata
     evidence = await cluster.run(cluster.plan(((1, 2), (1, 2, 4))))
@@ -549,7 +550,7 @@ async def test_partition_move_does_not_start_while_its_topic_cannot_be_throttled
 async def test_reassignment_completes_even_if_one_metadata_response_omits_the_topic(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def read_topics(admin: ReassigningCluster, moves: list[Move]) -> object:
+    async def read_topics(admin: BrokerAdmin, moves: list[Move]) -> object:
         return {} if cluster.ticks == 2 else await cluster_watch.read_topics(admin, moves)
 
     monkeypatch.setattr(scheduler, "read_topics", read_topics)
@@ -562,13 +563,13 @@ async def test_batched_reassignment_elects_a_leader_only_where_the_preferred_lea
     cluster: ReassigningCluster,
 ) -> None:
     moves = cluster.plan(((1, 2), (4, 1)), ((1, 2), (2, 1)), ((1, 2, 3), (1, 2, 4)))
-    cluster.edit(THIRD, leader=2)
+    cluster.edit(*THIRD, leader=2)
     await cluster.run(moves)
     assert [cluster.row(move.partition).leader for move in moves] == [4, 2, 2]
 
 
 async def test_batched_reassignment_reports_a_failed_leader_election(cluster: ReassigningCluster) -> None:
-    cluster.codes[ApiKey.ELECT_LEADERS] = ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE
+    cluster.reject(ApiKey.ELECT_LEADERS, ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE)
     evidence = await cluster.run(cluster.plan(((1, 2), (4, 1))))
     assert evidence.notes[0].endswith("could not be elected. To try again, run: ktui partition elect orders")
 
@@ -576,7 +577,7 @@ async def test_batched_reassignment_reports_a_failed_leader_election(cluster: Re
 async def test_partition_is_skipped_after_the_controller_refuses_its_reassignment_twice(
     cluster: ReassigningCluster,
 ) -> None:
-    cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
+    cluster.reject(ApiKey.ALTER_PARTITION_REASSIGNMENTS, ErrorCode.INVALID_REPLICA_ASSIGNMENT)
     changes: list[ApiKey] = []
     cluster.after_change = changes.append
     evidence = await cluster.run(cluster.plan(TO_FOUR))
@@ -595,7 +596,7 @@ async def test_partition_is_skipped_after_the_controller_refuses_its_reassignmen
 async def test_batched_reassignment_leaves_no_throttle_or_files_if_its_first_move_is_refused(
     cluster: ReassigningCluster, api: ApiKey, code: int, error: type[Exception]
 ) -> None:
-    cluster.codes[api] = code
+    cluster.reject(api, code)
     cluster.wait_s = 10
     with pytest.raises(error, match=r"^Nothing was reassigned: "):
         await cluster.run(cluster.plan(TO_FOUR))
@@ -605,8 +606,8 @@ async def test_batched_reassignment_leaves_no_throttle_or_files_if_its_first_mov
 async def test_batched_reassignment_stops_and_suggests_resuming_if_throttling_is_denied_midway(
     cluster: ReassigningCluster,
 ) -> None:
-    refusal = {ApiKey.INCREMENTAL_ALTER_CONFIGS: ErrorCode.TOPIC_AUTHORIZATION_FAILED}
-    on_first_start(cluster, lambda: cluster.codes.update(refusal))
+    refusal = {"orders": ErrorCode.TOPIC_AUTHORIZATION_FAILED}
+    on_first_start(cluster, lambda: cluster.rejected_configs.update(refusal))
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
     assert evidence.messages[0].startswith(
         "Stopped after 1 of 2 partitions: Cannot change the throttle on orders"
@@ -626,4 +627,4 @@ async def test_batched_reassignment_stops_if_the_cluster_id_changes_midway(
 
 async def test_unthrottled_batched_reassignment_changes_no_config(cluster: ReassigningCluster) -> None:
     await cluster.run(cluster.plan(TO_FOUR), BatchSettings(None))
-    assert (cluster.started, cluster.settings) == ([FIRST], {})
+    assert (cluster.started, cluster.throttles) == ([FIRST], {})

@@ -14,13 +14,14 @@ from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
 from ktui.adapters.changes.reassignments.batched.runner import run_moves
 from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE, RATE_CONFIGS
-from ktui.adapters.common.errors import NoResponseError
-from tests.adapters.changes.fake_admin import SECOND_ID
+from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import (
     SETTINGS,
     SIZE,
     ReassigningCluster,
 )
+from tests.support.clusters.simulated.calls import Call
+from tests.support.clusters.simulated.state import SECOND_ID
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 OFF_ONE = ((1, 2), (3, 2))
@@ -153,8 +154,9 @@ async def test_small_partition_moves_to_a_nearly_full_disk_if_the_usage_limit_is
     cluster: ReassigningCluster,
 ) -> None:
     cluster.other_bytes = {3: 99 * SIZE}
-    cluster.sizes = {FIRST: SIZE // 10}
-    evidence = await cluster.run(cluster.plan(OFF_ONE), replace(SETTINGS, limit=1))
+    moves = cluster.plan(OFF_ONE)
+    cluster.row(FIRST).size = SIZE // 10
+    evidence = await cluster.run(moves, replace(SETTINGS, limit=1))
     assert (evidence.is_complete, cluster.started) == (True, [FIRST])
 
 
@@ -170,7 +172,7 @@ async def test_move_is_not_cancelled_for_a_full_disk_once_the_new_replica_is_in_
 ) -> None:
     moves = cluster.plan(OFF_ONE)
     cluster.stop(2)
-    cluster.edit(FIRST, isr=(1,))
+    cluster.edit(*FIRST, isr=(1,))
     at_ticks(
         cluster, {10: lambda: cluster.other_bytes.update({3: 86 * SIZE}), 14: lambda: cluster.restart(2)}
     )
@@ -184,15 +186,15 @@ def give_disks(cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, fre
     def disk(path: str) -> Mapping[str, Any]:
         sizes = {
             row.index: SIZE if 3 in row.isr else 0
-            for row in cluster.topics["orders"].partitions
-            if 3 in row.replicas and cluster.named_dirs.get((3, ("orders", row.index)), "/a") == path
+            for row in cluster.describe("orders").partitions
+            if 3 in row.replicas and cluster.chosen_directories.get((3, ("orders", row.index)), "/a") == path
         }
         rows = [{"partition_index": index, "partition_size": size} for index, size in sizes.items()]
         volume = {"total_bytes": 2 * SIZE, "usable_bytes": free[path] - sum(sizes.values())}
         return {"log_dir": path, "topics": [{"name": "orders", "partitions": rows}], **volume}
 
-    def describe(broker: int, request: object) -> Mapping[str, Any]:
-        return {"results": [*map(disk, free)]} if broker == 3 else usual(broker, request)
+    def describe(call: Call) -> Mapping[str, Any]:
+        return {"results": [*map(disk, free)]} if call.broker == 3 else usual(call)
 
     monkeypatch.setattr(cluster, "_describe_log_dirs", describe)
 
@@ -212,7 +214,7 @@ async def test_new_replica_goes_to_the_second_log_directory_if_the_first_is_too_
 ) -> None:
     give_disks(cluster, monkeypatch, {"/a": SIZE // 10, "/b": 2 * SIZE})
     evidence = await cluster.run(cluster.plan(OFF_ONE))
-    assert (evidence.is_complete, cluster.named_dirs) == (True, {(3, FIRST): "/b"})
+    assert (evidence.is_complete, cluster.chosen_directories) == (True, {(3, FIRST): "/b"})
 
 
 async def test_reassignment_counts_free_space_once_if_two_log_directories_share_a_disk(
@@ -234,7 +236,7 @@ async def test_batched_reassignment_stops_until_resumed_if_someone_cancels_all_r
     at_ticks(cluster, {3: cancel_all})
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
     assert (evidence.is_confirmed, cluster.copying, len(saved(cluster).remaining)) == (False, {}, 3)
-    assert {row.replicas for row in cluster.topics["orders"].partitions} == {(1, 2)}
+    assert {row.replicas for row in cluster.describe("orders").partitions} == {(1, 2)}
     assert (await run_moves(cluster.context, saved(cluster))).done == "Reassigned 3 partitions."
 
 
@@ -252,7 +254,7 @@ async def test_resumed_batched_reassignment_restarts_a_partition_cancelled_while
     cluster: ReassigningCluster, isr: tuple[int, ...]
 ) -> None:
     moves = cluster.plan(OFF_ONE)
-    cluster.edit(FIRST, isr=isr)
+    cluster.edit(*FIRST, isr=isr)
     at_ticks(cluster, {3: kill})
     with pytest.raises(KilledError):
         await cluster.run(moves)
@@ -267,8 +269,8 @@ async def test_cancelling_a_batched_reassignment_restores_the_replica_order_of_h
     at_ticks(cluster, {2: kill})
     with pytest.raises(KilledError):
         await cluster.run(cluster.plan(OFF_ONE, OFF_ONE))
-    cluster.edit(FIRST, leader=2)
-    cluster.edit(SECOND, isr=(1,))
+    cluster.edit(*FIRST, leader=2)
+    cluster.edit(*SECOND, isr=(1,))
     cluster.wait_s = 10
     evidence = await abandon_moves(cluster.context, saved(cluster))
     assert (cluster.row(FIRST).replicas, cluster.row(FIRST).leader, cluster.copying) == ((1, 2), 1, {})
@@ -280,9 +282,9 @@ async def test_drain_continues_from_the_surviving_replicas_if_the_drained_broker
 ) -> None:
     def die() -> None:
         cluster.stop(1)
-        cluster.edit(FIRST, leader=-1)
+        cluster.edit(*FIRST, leader=-1)
         for key in (SECOND, THIRD):
-            cluster.edit(key, leader=2, isr=(2,))
+            cluster.edit(*key, leader=2, isr=(2,))
 
     moves = cluster.plan(((1,), (3,)), OFF_ONE, OFF_ONE)
     journal = MoveJournal.create(cluster.state_directory, cluster.cluster_id, moves, ONE_AT_A_TIME)
@@ -315,7 +317,7 @@ async def test_batched_reassignment_shows_one_pause_message_for_an_outage_with_v
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def fail() -> None:
-        raise NoResponseError(f"no response from broker{cluster.ticks}:9092")
+        raise ConnectionLostError(f"no response from broker{cluster.ticks}:9092")
 
     monkeypatch.setattr(runner, "_FAILURE_FACTOR", 10**9)
     at_ticks(cluster, dict.fromkeys(range(2, 6), fail))
