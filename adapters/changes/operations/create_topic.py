@@ -193,11 +193,15 @@ async def _read_defaults_and_warnings(
 
     # These brokers are needed whatever the defaults are, so all three reads can share a round trip.
     needed = sufficient(TopicDefaults(replication_factor=1))
-    read_defaults, (cordoned, fenced) = await gather_pair(
-        best_effort(context.admin.defaults()),
-        gather_pair(read_cordoned(context, needed), read_fenced(context)),
-    )
-    defaults = unknown_to_none(read_defaults) or TopicDefaults()
+
+    # The reads are created inside their tasks, because a task can be cancelled before it starts.
+    async def read_defaults() -> TopicDefaults:
+        return unknown_to_none(await best_effort(context.admin.defaults())) or TopicDefaults()
+
+    async def read_unavailable() -> tuple[set[int], set[int] | None]:
+        return await gather_pair(read_cordoned(context, needed), read_fenced(context))
+
+    defaults, (cordoned, fenced) = await gather_pair(read_defaults(), read_unavailable())
     if remaining := sufficient(defaults) - needed:
         cordoned |= await read_cordoned(context, remaining)
     is_min_isr_strict = min_isr_strictness([context.identity.release])
