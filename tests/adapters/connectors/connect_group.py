@@ -6,7 +6,7 @@ import struct
 from collections.abc import Mapping
 
 from ktui.adapters.client.connections.codec import ApiKey
-from tests.adapters.changes.responding_link import Responder
+from tests.support.clusters.responding_link import Responder
 
 
 def metadata(worker: str) -> bytes:

@@ -9,9 +9,9 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.connectors.members import ConnectMembers
 from ktui.adapters.connectors.model import Connector, ConnectorTask
 from ktui.adapters.timeline.connector_changes import ConnectorChangeDetector
-from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
+from tests.support.clusters.responding_link import RespondingLink
 
 SNAPSHOT = ClusterSnapshot(brokers=(Broker(1, "h", 1, None, BrokerState.UP),))
 TASKS = (ConnectorTask(0, "RUNNING", "one:8083"), ConnectorTask(1, "RUNNING", "two:8083"))

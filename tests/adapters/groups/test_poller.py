@@ -20,7 +20,6 @@ from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
-from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups import coordinators
@@ -38,6 +37,7 @@ from tests.adapters.groups.coordinators import (
     snapshot_of,
 )
 from tests.adapters.groups.poller_helpers import until, watching
+from tests.support.clusters.responding_link import RespondingLink
 from tests.support.patience import PATIENCE_S
 
 

@@ -14,8 +14,8 @@ from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.store import GroupStore
-from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.groups.store_steps import take_ends
+from tests.support.clusters.responding_link import RespondingLink
 
 HIDDEN = 29
 NONE: frozenset[str] = frozenset()

@@ -18,10 +18,10 @@ from ktui.adapters.connectors.model import Connector
 from ktui.adapters.live import oneshot
 from ktui.tui.cli.cluster import status_connectors
 from ktui.tui.cli.cluster.status import _run_status
-from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 from tests.adapters.connectors.stub_worker import WORKER, StubWorker
+from tests.support.clusters.responding_link import RespondingLink
 from tests.tui.builders import NOW, small, without_broker_2
 
 
