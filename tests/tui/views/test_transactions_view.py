@@ -95,7 +95,7 @@ async def test_console_offers_to_abort_a_transaction_only_if_it_is_hanging(
         await ui.press("H")
         assert "abort" not in ui.keys
         assert "╭" not in ui.text
-        kafka.open.clear()
+        kafka.set_open_transactions({})
         await ui.pass_time(11)
         await ui.until(lambda: "No open transactions." in ui.text)
 

@@ -5,7 +5,6 @@ is read from the simulation afterwards. New operations are covered through their
 from __future__ import annotations
 
 import asyncio
-import os
 import random
 import re
 from collections.abc import Iterator, Mapping
@@ -186,9 +185,8 @@ class Trials:
 
 
 @pytest.fixture(autouse=True)
-def simplified(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Read metadata from one broker, so that no other broker makes up for a fault, and sync no files."""
-    monkeypatch.setattr(os, "fsync", lambda descriptor: None)
+def without_witnesses(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Read metadata from one broker, so that no other broker makes up for a fault."""
     monkeypatch.setenv("KTUI_CONFIRM_METADATA", "0")
 
 
