@@ -26,7 +26,6 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
 from ktui.adapters.changes.operations.create_acls import CreateAcls
 from ktui.adapters.changes.operations.fence_producer import FenceProducer
-from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
 from ktui.adapters.client.connections.codec import ApiKey, _kio_codec
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -36,6 +35,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.produce import add_partitions, end_transaction, init_producer_id, produce
 from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
@@ -373,7 +373,7 @@ def test_fencing_a_producer_does_not_fence_its_successor_with_the_same_transacti
 ) -> None:
     topic = kafka.topic([1])
     producers = list[Producer]()
-    pause = WaitPolicy.pause
+    pause = Attempts.pause
 
     def start(value: bytes) -> None:
         producer = Producer({"bootstrap.servers": kafka.servers, "transactional.id": topic, "log_level": 0})
@@ -383,13 +383,13 @@ def test_fencing_a_producer_does_not_fence_its_successor_with_the_same_transacti
         producer.produce(topic, value)
         assert producer.flush(SERVER_PATIENCE_S) == 0
 
-    async def restart_and_pause(policy: WaitPolicy, deadline: float) -> bool:
+    async def restart_and_pause(attempts: Attempts) -> bool:
         if len(producers) == 1:
             await asyncio.to_thread(start, b"new")
-        return await pause(policy, deadline)
+        return await pause(attempts)
 
     start(b"old")
-    monkeypatch.setattr(WaitPolicy, "pause", restart_and_pause)
+    monkeypatch.setattr(Attempts, "pause", restart_and_pause)
     code, message = kafka.change(FenceProducer(topic))
     assert code == 0, message
     producers[1].commit_transaction(SERVER_PATIENCE_S)

@@ -166,7 +166,7 @@ def check_appending(sandbox: Sandbox, path: Path) -> None:
         assert again.end(signal.SIGTERM) == 143
         assert "recorded for 0:0" in again.stderr_path.read_text()
     tape = Recording(path)
-    assert [chapter.starts_fresh for chapter in tape.index.chapters].count(True) == 2
+    assert [chapter.follows_gap for chapter in tape.index.chapters].count(True) == 2
     assert (tape.begins_at, tape.damage) == (before, None)
     assert end_of(path).snapshot.cluster_id is not None
 

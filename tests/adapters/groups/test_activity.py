@@ -122,7 +122,7 @@ def test_job_that_has_just_left_has_no_catch_up_time_and_ranks_above_abandoned_g
         group.status(at, watched_s=0)
         if at >= 100:
             assert (status_cell(group.detail).text.lower(), catch_up_cell(group.detail).text) == (
-                "no consumers",
+                "no members",
                 "-",
             )
             assert has_just_stopped(group.detail)

@@ -42,7 +42,7 @@ def score(shapes: Sequence[Shape], seeds: Iterable[int]) -> dict[str, Score]:
 
 
 def _verdicts(shape: Shape, seen: Seen) -> Iterator[tuple[str, float]]:
-    if shape.styles:
+    if shape.looks:
         yield "drawn", 100 * is_drawn_well(shape, seen.drawing)
     yield "marked", 100 * (judged_mark(seen)[0] == shape.mark)
     yield "false", false_marks(shape, seen) * 3600 / len(seen.marks)
@@ -107,7 +107,7 @@ def is_drawn_well(shape: Shape, cells: Sequence[tuple[float, str]]) -> bool:
             "peak": lambda: max(touching) > usual,
         }[look]()
 
-    return all(holds(*look) for look in shape.styles)
+    return all(holds(*look) for look in shape.looks)
 
 
 def judged_mark(seen: Seen) -> tuple[str | None, float]:
