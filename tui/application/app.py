@@ -31,7 +31,7 @@ from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.application import startup_preview
 from ktui.tui.application.availability import available_commands, disabled_reason
-from ktui.tui.application.bindings import added_bindings, bindings, palette_entries
+from ktui.tui.application.bindings import bindings, palette_entries
 from ktui.tui.application.browser_tab import BEAT_INTERVAL_S, BrowserTab
 from ktui.tui.application.command_line import completions, parse
 from ktui.tui.application.dialog_mixin import DialogMixin
@@ -181,8 +181,6 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def on_mount(self) -> None:
         self.set_keymap(dict(self.state.settings.keymap))
-        for binding in added_bindings(self.state.settings.keymap):
-            self.bind(binding.key, binding.action, description=binding.description, show=False)
         self.show_header()
         self.show_keys()
         self._heartbeat = Heartbeat(self, self._throttle) if self._ticks else None

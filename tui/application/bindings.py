@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator
 
 from textual.app import SystemCommand
 from textual.binding import Binding, BindingType
@@ -17,21 +17,15 @@ def bindings() -> list[BindingType]:
 
     Each binding's ID is the command's name, so that users can rebind it.
     """
-    command_bindings: list[BindingType] = [
-        _create_binding(command, command.keys) for command in COMMANDS if command.keys
-    ]
+    command_bindings: list[BindingType] = [_create_binding(command) for command in COMMANDS]
     return [*command_bindings, Binding("ctrl+c", "interrupt", "Quit", show=False, id="interrupt")]
 
 
-def added_bindings(keymap: Mapping[str, str]) -> Iterable[Binding]:
-    """Return the user's bindings for commands without a default key. Textual's keymap only changes existing ones."""
-    added = (command for command in COMMANDS if command.name in keymap and not command.keys)
-    return Binding.make_bindings(_create_binding(command, keymap[command.name]) for command in added)
-
-
-def _create_binding(command: Command, keys: str) -> Binding:
+def _create_binding(command: Command) -> Binding:
     """Create the hidden Textual binding that runs a command."""
     action = f"run('{command.name}')"
+    # Textual's keymap only changes existing bindings, so a command without a key gets one that nobody can press.
+    keys = command.keys or f"unbound-{command.name}"
     return Binding(keys, action, command.title, show=False, id=command.name, priority=command.comes_first)
 
 

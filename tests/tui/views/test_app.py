@@ -381,3 +381,20 @@ async def test_command_without_a_default_key_can_be_bound(bound: str, pressed: s
     async with console(small(), keymap={"reassignments": bound}) as ui:
         await ui.press(pressed)
         await ui.until(lambda: ui.app.page_stack.here.screen == "reassignments")
+
+
+@pytest.mark.parametrize(
+    "keymap", [{"topics": "f2", "reassignments": "3"}, {"log-levels": "", "reassignments": "V"}]
+)
+async def test_command_without_a_default_key_can_take_the_key_of_another(keymap: dict[str, str]) -> None:
+    async with console(small(), keymap=keymap) as ui:
+        await ui.press(keymap["reassignments"])
+        await ui.until(lambda: ui.app.page_stack.here.screen == "reassignments")
+
+
+async def test_added_key_does_nothing_in_the_command_bar_or_a_dialog() -> None:
+    async with console(small(), keymap={"reassignments": "f5"}) as ui:
+        await ui.press("colon", "f5", "escape", "question_mark")
+        await ui.until(lambda: ui.app.has_dialog)
+        await ui.press("f5")
+        assert ui.app.page_stack.here.screen == "overview"
