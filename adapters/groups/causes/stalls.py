@@ -63,8 +63,12 @@ def uses_manual_assignment(facts: GroupFacts) -> bool:
     if facts.commits_without_members:
         return True
     gone_at = last_member_left_at(facts)
-    return gone_at is not None and any(
-        _has_read_since(part, gone_at + _SAME_COMMIT_S) and part.stalled_since(facts.now) is not None
+    if gone_at is None:
+        return False
+    since = gone_at + _SAME_COMMIT_S
+    # A consumer can get stuck after one commit on a partition, while it keeps reading the others.
+    return any(_has_read_since(part, since) for part in facts.partitions) and any(
+        part.moves and part.moved_at > since and part.stalled_since(facts.now) is not None
         for part in facts.partitions
     )
 

@@ -450,3 +450,12 @@ def test_offset_reset_is_not_taken_for_a_consumer_without_membership(offsets, is
     moves = (OffsetMove(left[0].at, 300), *later)
     waiting = part(end=310, moves=moves, unread=unread(offsets[-1], 600), owner=None)
     assert uses_manual_assignment(group(waiting, rosters=left)) is is_manual
+
+
+def test_consumer_without_membership_can_get_stuck_after_one_commit_on_the_partition() -> None:
+    left = rosters(["a1"], [])
+    moves = (OffsetMove(left[0].at, 300), OffsetMove(left[-1].at + 3, 302))
+    stuck = part(end=310, moves=moves, unread=unread(302, 600), owner=None)
+    advancing = commits(1, 10, for_s=NOW - left[-1].at - 2)
+    caught_up = part(1, end=advancing[-1].offset, moves=advancing, owner=None)
+    assert uses_manual_assignment(group(stuck, caught_up, rosters=left))
