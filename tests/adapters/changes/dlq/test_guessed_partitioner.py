@@ -11,7 +11,9 @@ from ktui.adapters.changes.dlq.selection import SendBack
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.harms import HarmKind
 from tests.adapters.changes.keyed_records import KEYS, java
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.partition import NOW_MS
 
 MISPLACED = next(key for key in KEYS if crc32(key) % 3 != java(key) % 3)
 
@@ -61,3 +63,15 @@ async def test_guess_is_a_harm_only_if_a_compacted_target_may_have_the_key_elsew
     executor = ChangeExecutor(cluster.admin, cluster.target, paths=paths)
     plan = await executor.plan(SendBack("dlq", to="users", partitioner=partitioner))
     assert [harm.kind for harm in plan.harms] == harms
+
+
+async def test_small_compacted_target_is_no_harm_if_only_later_dead_letters_need_a_guess(paths) -> None:
+    cluster = with_hot_keys("compact", [])
+    origin = [("__connect.errors.topic", b"users"), ("__connect.errors.partition", b"0"),
+              ("__connect.errors.offset", b"0")]  # fmt: skip
+    (dlq,) = cluster.create("mixed")
+    dlq.append_encoded(batch([SampleRecord(0, NOW_MS, b"first", b"again", origin)]))
+    dlq.append([(MISPLACED, b"again")])
+    executor = ChangeExecutor(cluster.admin, cluster.target, paths=paths)
+    plan = await executor.plan(SendBack("mixed", to="users"))
+    assert (plan.change.choice.guessed["users"], plan.harms) == (1, ())
