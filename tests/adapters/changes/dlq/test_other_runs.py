@@ -124,3 +124,11 @@ async def test_unreadable_target_gets_a_warning(team: Team) -> None:
     plan = await team.plan("bob")
     assert not plan.harms
     assert any("will be duplicated" in warning for warning in plan.warnings)
+
+
+@pytest.mark.parametrize("content", [b"", b"\0\xff", b"[1]", b'{"epoch": 0}'])
+async def test_damaged_producer_file_does_not_stop_the_only_user(team: Team, content: bytes) -> None:
+    await team.send("ann", first=1)
+    next(team.home.glob("ann/sent-back/*.producer")).write_bytes(content)
+    await team.send("ann")
+    assert team.sent() == [b"a", b"b"]
