@@ -4,13 +4,30 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.plain_messages import WireMessage
 from tests.support.clusters.simulated.cluster import SimulatedCluster
+
+_decode = WireMessage.decode
+_DECODED: dict[tuple[int, int, bytes], Any] = {}
+
+
+@pytest.fixture(autouse=True)
+def decoding_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Decode each response only once. Thousands of these tests get the same versions and configs."""
+
+    def decode(message: WireMessage, version: int, data: bytes) -> Any:
+        if (key := (id(message), version, bytes(data))) not in _DECODED:
+            _DECODED[key] = _decode(message, version, data)
+        return _DECODED[key]
+
+    monkeypatch.setattr(WireMessage, "decode", decode)
 
 
 @pytest.fixture

@@ -74,10 +74,13 @@ class Faults:
     steps: int = 0
     changed_at: list[int] = field(default_factory=list)
     """The steps that change something."""
+    at_broker_2: list[int] = field(default_factory=list)
+    """The steps that are the last before a request to broker 2."""
     _lookup: object = None
 
     def begin(self) -> None:
         """Start counting steps and injecting faults. Earlier requests are unaffected."""
+        self.cluster.bootstrap = 1
         self.cluster.respond = partial(self._respond, self.cluster.respond)
         for name in _WORKER:
             own = getattr(type(CONNECT), name).__get__(CONNECT)
@@ -158,6 +161,8 @@ class Faults:
             self.cluster.reject_next(ApiKey(api), code)
             return await own(broker, api, *others)
 
+        if broker == 2:
+            self.at_broker_2.append(self.steps)
         previous = self._lookup
         self._lookup = _lookup_of(api, others[0])
         if self._lookup is not None and self._lookup == previous and not self._is_dead():

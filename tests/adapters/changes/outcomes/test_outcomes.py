@@ -206,6 +206,9 @@ def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_f
     for at, kind in product(range(1, whole.steps + 1), Fault):
         if at not in whole.changed_at and kind not in READ_FAULTS:
             continue
+        # Until broker 2 is next needed, the time of its death makes no difference.
+        if kind is Fault.ONE_DEAD and at not in whole.at_broker_2 and at not in whole.changed_at:
+            continue
         ended = trials.one({at: kind})
         found = (*misreports(ended), *avoidable_unknowns(trials.name, ended))
         failures += [f"{kind.name} at {at}: {what}: {ended.message}" for what in found]
