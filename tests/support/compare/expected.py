@@ -73,7 +73,20 @@ EXPECTED: Final = (
     Expected("broker safe-to-stop", "unavoidable", "A new field", _added, until="0.7.0"),
     Expected("", "plan.(harms|confirm)", "New fields", _added, until="0.7.0"),
     Expected("tail", "decoded.(key|value)_digest", "New fields", _added, until="0.7.0"),
-    Expected("tail", "code", "An incomplete result exits 2", lambda *codes: codes == (0, 2), until="0.7.0"),
+    Expected(
+        "tail|topic review|upgrade features",
+        "code",
+        "An incomplete result exits 2",
+        lambda *codes: codes == (0, 2),
+        until="0.7.0",
+    ),
+    Expected(
+        "upgrade features",
+        "complete",
+        "A broker that is down may support less",
+        lambda *values: values == (True, False),
+        until="0.7.0",
+    ),
     Expected("dlq send-back", "harms|superseded", "New fields", _added, until="0.7.0"),
     Expected(
         "config set|acl",
