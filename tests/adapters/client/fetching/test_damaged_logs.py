@@ -7,6 +7,7 @@ from contextlib import suppress
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT, describe_lookup_failure
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.reader import PartitionReader
@@ -235,6 +236,7 @@ def test_backup_of_an_uncompacted_topic_warns_of_damage_that_looks_like_compacti
     else:
         segment, place = cluster.place_of(log, 20)
         del segment.data[place.start if damage == "clean-cut" else 100 :]
+    cluster.disable(ApiKey.DESCRIBE_LOG_DIRS)  # The size would prove the damage.
     for configs in {}, None:
         trailer = run_virtual(backed_up(cluster, configs), monkeypatch).trailer
         assert (trailer.records, trailer.gaps) == ([END - missing], [])
