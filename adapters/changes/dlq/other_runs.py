@@ -23,7 +23,9 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import KafkaClient, all_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.transactions import Transaction, describe_transactions
-from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import KnownResult, offset_or_end
+from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.concurrency import gather_all, in_background
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.dlq.dead_letter import RecordId, times_sent_back
@@ -115,9 +117,13 @@ class _TargetScan:
 
     async def _offsets_at(self, spans: Mapping[int, range], at_ms: int) -> dict[int, int]:
         """Return each partition's first offset at or after the time, or else its end."""
-        offsets = all_values(await self._log.reader.list_offsets(spans, at_ms))
+        keys = [(self.name, partition) for partition in spans]
+        results: dict[TopicPartition, KnownResult]
+        results = all_values(await TimeLookup.for_reader(self._log.reader).find(keys, at_ms))
         return {
-            partition: offsets[partition] if offsets[partition] in span else span.stop
+            partition: min(
+                max(offset_or_end(results[self.name, partition], span.stop), span.start), span.stop
+            )
             for partition, span in spans.items()
         }
 
