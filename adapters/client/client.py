@@ -237,7 +237,7 @@ class KafkaClient:
 
     async def wrong_follower_address(self, broker: int, topic: TopicDescription) -> str | None:
         """Return a message if a follower's address responds as the topic's leader. Raises AdapterError."""
-        from ktui.adapters.client.wrong_addresses import check_follower_address
+        from ktui.adapters.client.follower_addresses import check_follower_address
 
         return await check_follower_address(self._pool, broker, topic, self._timeout_s)
 
