@@ -7,7 +7,7 @@ from __future__ import annotations
 import asyncio
 import random
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 from pathlib import Path
@@ -41,6 +41,7 @@ from tests.adapters.changes.examples import EXAMPLES, Example
 from tests.adapters.changes.outcomes.faults import READ_FAULTS, Fault, Faults
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.users import NEW
+from tests.support.sweeps import sweep
 from tests.support.virtual_time import run_virtual
 
 PATIENCE = WaitPolicy(6.0, 0.5)
@@ -198,12 +199,18 @@ def trials(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Trials
 EVERY = pytest.mark.parametrize("name", CASES)
 
 
+def faults_to_try(name: str, steps: int, kinds: Iterable[Fault]) -> Sequence[tuple[int, Fault]]:
+    """Return each fault at each step. The required tests take a sample, unless the change deletes records."""
+    cases = list(product(range(1, steps + 1), kinds))
+    return cases if name in ("delete-topic", "delete-records") else sweep(cases, one_in=3)
+
+
 @pytest.mark.thorough_cases("reassign?with*", "set-user?by*", *PAUSING)
 @EVERY
 def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_fails(trials: Trials) -> None:
     failures = []
     whole = trials.run_without_faults()
-    for at, kind in product(range(1, whole.steps + 1), Fault):
+    for at, kind in faults_to_try(trials.name, whole.steps, Fault):
         if at not in whole.changed_at and kind not in READ_FAULTS:
             continue
         # Until broker 2 is next needed, the time of its death makes no difference.
@@ -261,7 +268,7 @@ def test_plan_says_that_information_is_missing_if_a_read_fails_during_planning(
     whole, steps = run_virtual(planned(name, tmp_path, {}), monkeypatch)
     assert whole is not None
     failures = []
-    for at, kind in product(range(1, steps + 1), (Fault.SLOW, Fault.LOST, Fault.REFUSED)):
+    for at, kind in faults_to_try(name, steps, (Fault.SLOW, Fault.LOST, Fault.REFUSED)):
         plan, _ = run_virtual(planned(name, tmp_path, {at: kind}), monkeypatch)
         if plan is None or _plan_texts(plan) == _plan_texts(whole):
             continue
