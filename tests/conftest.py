@@ -188,6 +188,8 @@ def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatc
     # Computing takes no virtual time, so long work would never yield to other tasks.
     reads = itertools.count()
     monkeypatch.setattr(steps, "monotonic", lambda: time.monotonic() + next(reads) * steps.STEP_S / 20)
+    # The web view sends messages to its tab as URLs, which a headless console would open in the machine's browser.
+    monkeypatch.setattr("webbrowser.open", lambda url: True)
     # fsync is slow, and only a power failure could show the difference.
     monkeypatch.setattr(os, "fsync", lambda descriptor: None)
 

@@ -47,7 +47,8 @@ def no_separators(name: str) -> str:
 
 
 def longest(name: str) -> str:
-    return f"{'organisation.division.' * 5}{name}{'.department-team' * 9}"[:MAX_TOPIC_LENGTH]
+    """Return a name whose dead-letter topic has the longest name that Kafka allows."""
+    return f"{'organisation.division.' * 5}{name}{'.department-team' * 9}"[: MAX_TOPIC_LENGTH - len("-dlq")]
 
 
 LONG_NAMINGS: Final[tuple[Naming, ...]] = (dotted, changelog, uuid_suffix, no_separators, longest)

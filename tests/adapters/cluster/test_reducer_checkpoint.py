@@ -7,7 +7,7 @@ from tests.adapters.cluster.histories import history, snapshot_content
 
 CHECKPOINTED = {
     "snapshot", "_sources", "_settings", "_moving", "_adding",
-    "_controllers", "last_controller", "_is_strict", "_modes",
+    "_controllers", "last_controller", "_is_min_isr_strict", "_modes",
     "brokers", "_sizes", "problems", "_candidates",
 }  # fmt: skip
 RESET_ON_RESTORE = {"timeline", "_observer", "_may_have_missed_election"}
