@@ -20,12 +20,12 @@ from ktui.adapters.changes.dlq.selection import SendBack, SendBackSelection, fin
 from ktui.adapters.changes.harms import Harm, HarmKind
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.client.client import KafkaClient, all_values
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.transactions import Transaction, describe_transactions
 from ktui.adapters.client.time_lookup.lookup import TimeLookup
-from ktui.adapters.client.time_lookup.results import KnownResult, offset_or_end
-from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.client.time_lookup.results import offset_or_end
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.concurrency import gather_all, in_background
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.dlq.dead_letter import RecordId, times_sent_back
@@ -116,16 +116,16 @@ class _TargetScan:
                 self._take(record)
 
     async def _offsets_at(self, spans: Mapping[int, range], at_ms: int) -> dict[int, int]:
-        """Return each partition's first offset at or after the time, or else its end."""
-        keys = [(self.name, partition) for partition in spans]
-        results: dict[TopicPartition, KnownResult]
-        results = all_values(await TimeLookup.for_reader(self._log.reader).find(keys, at_ms))
-        return {
-            partition: min(
-                max(offset_or_end(results[self.name, partition], span.stop), span.start), span.stop
-            )
-            for partition, span in spans.items()
-        }
+        """Return each partition's first offset at or after the time, its end without one, or its start if unknown."""
+        results = await TimeLookup.for_reader(self._log.reader).find(
+            [(self.name, each) for each in spans], at_ms
+        )
+        offsets = {}
+        for partition, span in spans.items():
+            result = results[self.name, partition]
+            offset = span.start if isinstance(result, AdapterError) else offset_or_end(result, span.stop)
+            offsets[partition] = min(max(offset, span.start), span.stop)
+        return offsets
 
     def _take(self, record: Record) -> None:
         if times_sent_back(record.headers) and (record.partition, record.offset) not in self._own:

@@ -291,8 +291,9 @@ async def _add_target(
     came_from = _source_partition(first.with_origin_in(name), name)
     is_by_key = first.record.key is not None and not target.has_partition(came_from)
     is_unknown = not (change.partitioner or target.partitioner) and len(topic.partitions) > 1
-    # In a compacted topic, a guess for any later dead letter would be a harm.
-    if (is_by_key or target.is_compacted) and is_unknown and target.guess and target.is_sampled:
+    # Later dead letters may need a guess too: usually with --to, and at the cost of a harm in a compacted topic.
+    may_guess = is_by_key or change.to is not None or target.is_compacted
+    if may_guess and is_unknown and target.guess and target.is_sampled:
         target = unknown_to_none(await best_effort(resample_target(admin, target))) or target
     choice.targets[name] = target = replace(target, partitioner=change.partitioner or target.partitioner)
     choice.growth[name] = target.growth()

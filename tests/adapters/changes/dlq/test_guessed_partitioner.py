@@ -75,3 +75,11 @@ async def test_small_compacted_target_is_no_harm_if_only_later_dead_letters_need
     executor = ChangeExecutor(cluster.admin, cluster.target, paths=paths)
     plan = await executor.plan(SendBack("mixed", to="users"))
     assert (plan.change.choice.guessed["users"], plan.harms) == (1, ())
+
+
+async def test_older_keys_decide_the_partitioner_even_if_the_first_dead_letter_has_no_key(paths) -> None:
+    cluster = with_hot_keys("delete", list(KEYS))
+    cluster.create("mixed")[0].append([(None, b"first"), (MISPLACED, b"again")])
+    executor = ChangeExecutor(cluster.admin, cluster.target, paths=paths)
+    await executor.apply(await executor.plan(SendBack("mixed", to="users", wait_s=0)), typed="yes")
+    assert b"again" in cluster.topics["users"][crc32(MISPLACED) % 3].values()

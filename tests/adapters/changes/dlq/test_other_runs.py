@@ -12,6 +12,8 @@ from ktui.adapters.changes.dlq.selection import SendBack
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import UntimedRecordsError
 from ktui.adapters.common.errors import GuardError
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.simulated.cluster import SimulatedCluster
@@ -132,3 +134,15 @@ async def test_damaged_producer_file_does_not_stop_the_only_user(team: Team, con
     next(team.home.glob("ann/sent-back/*.producer")).write_bytes(content)
     await team.send("ann")
     assert team.sent() == [b"a", b"b"]
+
+
+async def test_partition_is_read_from_its_start_if_a_lookup_by_time_is_inconclusive(
+    team: Team, monkeypatch
+) -> None:
+    async def find(lookup, keys, at_ms):
+        return {key: UntimedRecordsError(key) for key in keys}
+
+    await team.send("ann", first=1)
+    monkeypatch.setattr(TimeLookup, "find", find)
+    (harm,) = (await team.plan("bob")).harms
+    assert "already sent 1 dead letter back to orders: 0:0." in harm.message
