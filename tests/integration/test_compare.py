@@ -138,7 +138,7 @@ def test_mode_leaders_isrs_and_health_match_what_librdkafka_sees(situation, pair
         assert status.contract["stdout"][0]["mode"] == situation.mode
 
 
-def unexplained(command, pair, env):
+def unexplained(command, pair, env, is_healthy):
     """Run a command with both programs, and describe the differences that `EXPECTED` does not list."""
     words = with_profile(with_json(command))
     if words[:2] == ["topic", "traffic"]:
@@ -153,13 +153,16 @@ def unexplained(command, pair, env):
         old, new = pair.run(words, env)
         assert new.code == code_with_json, new.stderr
     assert not re.search(r"--help\)|internal error", new.stderr), new.stderr
-    found = unexpected(words, old, new, pair.old_version)
+    found = unexpected(words, old, new, pair.old_version, is_healthy=is_healthy)
     return "\n".join([*map(str, found[:20]), old.stderr, new.stderr]) if found else ""
 
 
 @pytest.mark.parametrize("command", COMMANDS, ids=lambda command: " ".join(command[:2]))
-def test_exit_code_and_json_differ_only_as_expected(command, pair, envs):
-    found = {" ".join(addresses): unexplained(command, pair, env) for addresses, env in envs.items()}
+def test_exit_code_and_json_differ_only_as_expected(command, situation, pair, envs):
+    is_healthy = 2 in situation.live_brokers
+    found = {
+        " ".join(addresses): unexplained(command, pair, env, is_healthy) for addresses, env in envs.items()
+    }
     assert not any(found.values()), "\n".join(f"With {name}:\n{text}" for name, text in found.items() if text)
 
 

@@ -121,7 +121,7 @@ def test_job_that_has_just_left_has_no_catch_up_time_and_ranks_above_abandoned_g
     for at in range(0, 300, 5):
         group.status(at, watched_s=0)
         if at >= 100:
-            assert status_cell(group.detail).text in ("no members", "NO CONSUMERS")
+            assert status_cell(group.detail).text == ("no members" if at <= 130 else "NO CONSUMERS")
             assert catch_up_cell(group.detail).text == "-"
             assert has_just_stopped(group.detail)
             assert attention_rank(group.detail, None) < abandoned

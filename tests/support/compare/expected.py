@@ -44,6 +44,8 @@ class Expected(NamedTuple):
     allows: Callable[[object, object], bool] = _same_type
     until: str | None = None
     """The last release that differs, or None if any two runs do."""
+    needs_outage: bool = False
+    """Whether the difference is expected only while a broker is down."""
 
     def covers(self, difference: Difference, command: str, version: str) -> bool:
         return bool(
@@ -73,19 +75,14 @@ EXPECTED: Final = (
     Expected("broker safe-to-stop", "unavoidable", "A new field", _added, until="0.7.0"),
     Expected("", "plan.(harms|confirm)", "New fields", _added, until="0.7.0"),
     Expected("tail", "decoded.(key|value)_digest", "New fields", _added, until="0.7.0"),
+    Expected("tail", "code", "An incomplete result exits 2", lambda *codes: codes == (0, 2), until="0.7.0"),
     Expected(
-        "tail|topic review|upgrade features",
-        "code",
-        "An incomplete result exits 2",
-        lambda *codes: codes == (0, 2),
+        "topic review|upgrade features",
+        "code|complete",
+        "The result is incomplete",
+        lambda *values: values in ((0, 2), (True, False)),
         until="0.7.0",
-    ),
-    Expected(
-        "upgrade features",
-        "complete",
-        "A broker that is down may support less",
-        lambda *values: values == (True, False),
-        until="0.7.0",
+        needs_outage=True,
     ),
     Expected("dlq send-back", "harms|superseded", "New fields", _added, until="0.7.0"),
     Expected(
@@ -105,10 +102,13 @@ EXPECTED: Final = (
 )
 
 
-def unexpected(words: Sequence[str], old: Result, new: Result, version: str) -> list[Difference]:
+def unexpected(
+    words: Sequence[str], old: Result, new: Result, version: str, *, is_healthy: bool = True
+) -> list[Difference]:
     """Return the differences from a release that `EXPECTED` does not explain."""
+    expected = [each for each in EXPECTED if not (is_healthy and each.needs_outage)]
     return [
         difference
         for difference in differences(old.contract, new.contract)
-        if not any(each.covers(difference, " ".join(words), version) for each in EXPECTED)
+        if not any(each.covers(difference, " ".join(words), version) for each in expected)
     ]

@@ -7,7 +7,7 @@ from __future__ import annotations
 import asyncio
 import random
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 from pathlib import Path
@@ -199,10 +199,15 @@ def trials(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Trials
 EVERY = pytest.mark.parametrize("name", CASES)
 
 
-def faults_to_try(name: str, steps: int, kinds: Iterable[Fault]) -> Sequence[tuple[int, Fault]]:
-    """Return each fault at each step. The required tests take a sample, unless the change deletes records."""
+def faults_to_try(
+    name: str, steps: int, kinds: Iterable[Fault], writes: Container[int] = ()
+) -> Sequence[tuple[int, Fault]]:
+    """Return each fault at each step. The required tests sample the reads, except in a deletion of records."""
     cases = list(product(range(1, steps + 1), kinds))
-    return cases if name in ("delete-topic", "delete-records") else sweep(cases, one_in=3)
+    if name in ("delete-topic", "delete-topics", "delete-records"):
+        return cases
+    reads = [case for case in cases if case[0] not in writes]
+    return [*(case for case in cases if case[0] in writes), *sweep(reads, one_in=3)]
 
 
 @pytest.mark.thorough_cases("reassign?with*", "set-user?by*", *PAUSING)
@@ -210,7 +215,7 @@ def faults_to_try(name: str, steps: int, kinds: Iterable[Fault]) -> Sequence[tup
 def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_fails(trials: Trials) -> None:
     failures = []
     whole = trials.run_without_faults()
-    for at, kind in faults_to_try(trials.name, whole.steps, Fault):
+    for at, kind in faults_to_try(trials.name, whole.steps, Fault, whole.changed_at):
         if at not in whole.changed_at and kind not in READ_FAULTS:
             continue
         # Until broker 2 is next needed, the time of its death makes no difference.
