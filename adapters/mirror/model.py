@@ -29,7 +29,8 @@ class MirroredTopic:
     """Whether the source no longer has the topic."""
     last_copy_age_s: float | None = None
     """The time since MirrorMaker last recorded progress, which the target knows even if the source is down."""
-    weaknesses: tuple[Difference, ...] = ()
+    weaker_settings: tuple[Difference, ...] = ()
+    """The differences from the source by which the copy lacks partitions, or can lose or reject records."""
     is_incomplete: bool = False
     """Whether the copy was recreated or truncated, and lacks records that the source still has."""
     is_contradicted: bool = False

@@ -55,8 +55,8 @@ class FailoverForecast:
         self._shortfalls = shortfalls
         self._is_copying = is_running and not flow.incoming.has_failed_copying
         self._deleted = {topic.name for topic in progress.topics if topic.is_deleted}
-        weaknesses = (weakness for topic in progress.topics for weakness in topic.weaknesses)
-        self._without_copy = {one.topic for one in weaknesses if one.kind is DifferenceKind.MISSING}
+        weaker_settings = (weakness for topic in progress.topics for weakness in topic.weaker_settings)
+        self._without_copy = {one.topic for one in weaker_settings if one.kind is DifferenceKind.MISSING}
         originals = {copy: name for name, copy in flow.copies.items()}
         self._checkpoints: defaultdict[str, dict[TopicPartition, Checkpoint]] = defaultdict(dict)
         for checkpoint in flow.incoming.checkpoints or ():

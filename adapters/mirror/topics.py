@@ -82,7 +82,7 @@ async def read_progress(
             is_incomplete=any(state.count_dropped(0) for state in states[name]),
             is_contradicted=any(state.is_contradicted for state in states[name]),
             last_copy_age_s=_last_copy_age_s(states[name]),
-            weaknesses=tuple(filter(is_weaker, differences[name])),
+            weaker_settings=tuple(filter(is_weaker, differences[name])),
         )
         settings = settings_from_configs(comparison.source_configs.get(name, {}).values())
         may_be_compacted = settings.is_compacted is not False

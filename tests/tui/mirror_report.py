@@ -10,7 +10,7 @@ from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
 _WEAKER: Final = Difference("events", DifferenceKind.CONFIG, "min.insync.replicas", "2", "1")
 _TOPICS: Final = (
     MirroredTopic("orders", "a.orders", 12, 0.5, 0),
-    MirroredTopic("events", "a.events", 1_300, 200.0, 200, weaknesses=(_WEAKER,)),
+    MirroredTopic("events", "a.events", 1_300, 200.0, 200, weaker_settings=(_WEAKER,)),
 )
 _GROUPS: Final = (
     StandbyGroup("billing", Readiness.READY, 82, 0, ("orders",)),

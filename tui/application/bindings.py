@@ -13,7 +13,7 @@ from ktui.tui.themes.palettes import OWN_THEMES
 
 
 def bindings() -> list[BindingType]:
-    """Return a binding for every command that has a key, plus ctrl+c.
+    """Return a binding for every command, plus ctrl+c.
 
     Each binding's ID is the command's name, so that users can rebind it.
     """

@@ -131,7 +131,7 @@ def topic_state(topic: MirroredTopic) -> str:
     problems = ["recreated on source"] if topic.is_recreated else ["lost records"] if topic.lost else []
     if topic.is_incomplete or topic.is_contradicted:
         problems.append("copy lacks records" if topic.is_incomplete else "copy does not match")
-    if problems := problems + list(map(describe_weakness, topic.weaknesses)):
+    if problems := problems + list(map(describe_weakness, topic.weaker_settings)):
         return ", ".join(problems)
     if topic.lag is None and topic.last_copy_age_s is not None:
         return f"last copied {age(topic.last_copy_age_s)} ago"
@@ -151,7 +151,7 @@ def topic_tone(topic: MirroredTopic) -> Tone:
         return Tone.BAD
     return (
         Tone.WARN
-        if topic.weaknesses or topic.is_contradicted
+        if topic.weaker_settings or topic.is_contradicted
         else Tone.MUTED
         if topic.lag is None
         else Tone.NORMAL

@@ -55,8 +55,8 @@ class TableScreen(View):
     """The type of the rows, or CLUSTER for a mix. If None, they are not objects, and qualifiers are plain text."""
     _SEARCHED: ClassVar[str] = "the names"
     """What plain text is matched against, if the view does that itself."""
-    _APPLIES_QUALIFIERS: ClassVar[bool] = False
-    """Whether the view asks the matcher itself, because it has too many rows to build them all."""
+    _FILTERS_OWN_ROWS: ClassVar[bool] = False
+    """Whether the view applies filters such as `topic:orders` itself, as it has too many rows to build them all."""
     _HAS_PROBLEM_TOGGLE: ClassVar[bool] = False
     """Whether `z` is a switch of the view that outlasts the filter. Otherwise it adds `is:problem` to the filter."""
 
@@ -244,7 +244,7 @@ class TableScreen(View):
     @property
     def _needs_subjects(self) -> bool:
         """Return whether the filter takes more than names, so that the arranger applies it instead of the view."""
-        return self._row_kind is not None and not (self._query.is_plain or self._APPLIES_QUALIFIERS)
+        return self._row_kind is not None and not (self._query.is_plain or self._FILTERS_OWN_ROWS)
 
     @property
     def _matches_name(self) -> Callable[[str], bool]:

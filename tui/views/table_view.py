@@ -47,7 +47,7 @@ class TableView(TableScreen):
     CAN_MARK: ClassVar[bool] = False
     """Whether rows can be marked, so that a change applies to all marked rows."""
     SPARKS: ClassVar[SparkWidths] = IN_TABLES
-    _PUTS_SOME_FIRST: ClassVar[bool] = False
+    _HAS_PRIORITY_ORDER: ClassVar[bool] = False
     """Whether the default order differs from its column's, because it puts rows such as the worst first."""
 
     def __init__(self, state: ConsoleState) -> None:
@@ -237,7 +237,7 @@ class TableView(TableScreen):
 
     @property
     def has_default_order(self) -> bool:
-        return self._PUTS_SOME_FIRST or not self.SORTS
+        return self._HAS_PRIORITY_ORDER or not self.SORTS
 
     def starts_descending(self, column: ColumnSpec) -> bool:
         return (

@@ -25,7 +25,7 @@ def unknown_keys(state: ConfigState, keys: Iterable[str]) -> list[str]:
 
 def unknown_key_harms(state: ConfigState) -> Iterator[Harm]:
     for key in unknown_keys(state, state.sets):
-        if is_topic_name(key):
+        if is_topic_only_config(key):
             advice = f"It is a topic config, which brokers call {PARENTS[key][0]}."
         elif similar := get_close_matches(key, _listed_names(state), n=1, cutoff=_SIMILARITY):
             advice = f"Did you mean {similar[0]}?"
@@ -35,7 +35,7 @@ def unknown_key_harms(state: ConfigState) -> Iterator[Harm]:
         yield Harm(HarmKind.SET_UNKNOWN_CONFIG, text, key)
 
 
-def is_topic_name(key: str) -> bool:
+def is_topic_only_config(key: str) -> bool:
     """Return whether this is a topic config that has another name on brokers."""
     return key in PARENTS and key not in PARENTS[key]
 
@@ -47,7 +47,7 @@ def _listed_names(state: ConfigState) -> set[str]:
 
 
 def _is_known(key: str, listed: Collection[str]) -> bool:
-    if is_topic_name(key):  # A broker lists any name that has been stored.
+    if is_topic_only_config(key):  # A broker lists any name that has been stored.
         return False
     if key in listed or key in _UNLISTED:
         return True

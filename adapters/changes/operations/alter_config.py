@@ -17,7 +17,7 @@ from ktui.adapters.changes.change import (
     ResourcePermission,
     SubjectKind,
 )
-from ktui.adapters.changes.configs.broker_names import is_topic_name, unknown_keys
+from ktui.adapters.changes.configs.broker_names import is_topic_only_config, unknown_keys
 from ktui.adapters.changes.configs.forecast import read_forecast, read_unread
 from ktui.adapters.changes.configs.state import ConfigState, read_config_state, removed_keys
 from ktui.adapters.changes.configs.warnings import change_warnings
@@ -568,7 +568,7 @@ def _real_risks(change: AlterConfig, state: ConfigState) -> list[ConfigWarning]:
     unknown = unknown_keys(state, state.new_values)
     risks = [risk for risk in _find_risks(change, state.current or {}) if risk.key not in unknown]
     if change.owner.kind is ConfigResourceType.BROKER:
-        risks = [risk for risk in risks if not is_topic_name(risk.key)]
+        risks = [risk for risk in risks if not is_topic_only_config(risk.key)]
     if change.owner == ConfigOwner.all_brokers():
         return [risk for risk in risks if _affects_a_broker(risk.key, change, state)]
     return [risk for risk in risks if not _is_harmless_revert(risk.key, state)]

@@ -31,7 +31,7 @@ class BatchMatches:
                 for index in [at for at, verdict in enumerate(verdicts) if verdict is None]:
                     verdicts[index] = wanted.holds(records[index])
             except EvaluationPendingError as missing:
-                if interpreter is not None and interpreter.uses_command:
+                if interpreter is not None and interpreter.uses_external_decoder:
                     yield interpreter.prefetch(records[index:], missing)
                 else:
                     yield missing

@@ -34,7 +34,7 @@ _MAX_ALTERNATIVES: Final = 8
 class Interpreter(Protocol):
     """What a running filter knows about the formats of its topic. See `records/matching/matcher.py`."""
 
-    uses_command: bool
+    uses_external_decoder: bool
     plain_key: re.Pattern[bytes] | None
 
     @property

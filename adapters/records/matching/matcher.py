@@ -87,7 +87,7 @@ class DisplayMatcher:
         )
         self._values.is_compared_as_bytes = not rewriter.seeks_value_content
         self._readers = [self._keys] * rewriter.tests_keys + [self._values] * rewriter.tests_values
-        self.uses_command = any(reader.process for reader in self._readers)
+        self.uses_external_decoder = any(reader.process for reader in self._readers)
         key = wanted.exact_key
         self._typed = TypedKey(key) if key is not None and KeyIs(key) in rewriter.key_conditions else None
         is_key_search = self._readers == [self._keys] and key_format in (DataFormat.AUTO, DataFormat.UUID)
@@ -98,7 +98,7 @@ class DisplayMatcher:
         )
         self._spelled = list(dict.fromkeys(rewriter.spelled))
         self._trusts_first_key = is_key_search and not (
-            self.uses_command or self._checks_every_record or self._spelled
+            self.uses_external_decoder or self._checks_every_record or self._spelled
         )
         self.plain_key: re.Pattern[bytes] | None = None
         """While all keys have been plain text, the pattern for a first record that rules out decoding its batch."""
@@ -147,7 +147,7 @@ class DisplayMatcher:
         if self._batches_to_survey:
             self._batches_to_survey -= 1
             self._survey.observe(key)
-        if self.uses_command or self._records_to_decode > 0 or (key and self._may_fit_now(key)):
+        if self.uses_external_decoder or self._records_to_decode > 0 or (key and self._may_fit_now(key)):
             return True
         if any(find_last(content, data, start, end) >= 0 for data in self._spelled_bytes(key, value)):
             return True

@@ -199,10 +199,10 @@ class LiveTail:
             context.filter
         )
         # Refiltering cannot wait for a decoder command at each record, but the scan can.
-        uses_command = wanted.interpreter is not None and wanted.interpreter.uses_command
+        uses_external_decoder = wanted.interpreter is not None and wanted.interpreter.uses_external_decoder
         is_new_key = wanted.exact_key is not None and context.filter.exact_key is not None
         is_cheap = is_new_key or context.offsets_read <= _MAX_REREAD_OFFSETS
-        is_reread = uses_command or (
+        is_reread = uses_external_decoder or (
             has_excluded and context.stopped is None and context.offsets_read > 0 and is_cheap
         )
         waiting = context.order.refilter(None if is_reread else wanted)
@@ -224,7 +224,7 @@ class LiveTail:
         context.update_evidence()
         context.select_partitions()
         context.wake.set()
-        if uses_command and context.stopped is not None:
+        if uses_external_decoder and context.stopped is not None:
             self._restart_from(context.spec.start)
 
     def _restart_from(self, start: Start) -> None:

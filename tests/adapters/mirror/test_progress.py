@@ -234,7 +234,7 @@ def test_failover_readiness_is_unknown_if_an_existing_source_topic_is_unreadable
 def test_failover_readiness_is_unknown_if_an_existing_target_topic_is_unreadable():
     partitions = {KEY: COPIED._replace(copy=None)}
     assert judge(partitions, {KEY: 50}, {}) == UNKNOWN
-    missing = (MirroredTopic("t", "a.t", weaknesses=(Difference("t", DifferenceKind.MISSING),)),)
+    missing = (MirroredTopic("t", "a.t", weaker_settings=(Difference("t", DifferenceKind.MISSING),)),)
     assert judge(partitions, {KEY: 50}, {}, topics=missing)[0] is Readiness.NOT_SYNCED
 
 

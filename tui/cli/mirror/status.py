@@ -98,7 +98,7 @@ def _topic_document(topic: MirroredTopic) -> dict[str, Any]:
         "copy_incomplete": topic.is_incomplete,
         "deleted": topic.is_deleted,
         "last_copy_age_s": _rounded(topic.last_copy_age_s),
-        "differences": list(map(difference_document, topic.weaknesses)),
+        "differences": list(map(difference_document, topic.weaker_settings)),
     }
 
 

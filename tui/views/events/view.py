@@ -74,7 +74,7 @@ class EventsView(DetailedTableView):
     KEEPS_DETAILS = True
     _ROWS = Kind.CLUSTER
     _SEARCHED = "events and their topics, partitions and brokers"
-    _APPLIES_QUALIFIERS = True
+    _FILTERS_OWN_ROWS = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)

@@ -76,13 +76,13 @@ class GroupListView(DetailedTableView):
     }
     COLUMNS = rows.COLUMNS
     SORTS = rows.SORTS
-    _PUTS_SOME_FIRST = True
+    _HAS_PRIORITY_ORDER = True
     GREATEST_FIRST = rows.GREATEST_FIRST
     SPARKS = rows.SPARKS
     CAN_MARK = True
     _ROWS = Kind.GROUP
     _SEARCHED = "group names"
-    _APPLIES_QUALIFIERS = True
+    _FILTERS_OWN_ROWS = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)

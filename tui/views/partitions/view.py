@@ -90,8 +90,8 @@ class PartitionTableView(TableView):
     CAN_MARK = True
     _ROWS = Kind.PARTITION
     _SEARCHED = "topic and partition names"
-    _APPLIES_QUALIFIERS = True
-    _PUTS_SOME_FIRST = True
+    _FILTERS_OWN_ROWS = True
+    _HAS_PRIORITY_ORDER = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)

@@ -69,8 +69,8 @@ class PrefixesView(TableView):
     SPARKS = SparkWidths(12, 30, 45)
     _ROWS = Kind.TOPIC
     _SEARCHED = "topic names"
-    _APPLIES_QUALIFIERS = True
-    _PUTS_SOME_FIRST = True
+    _FILTERS_OWN_ROWS = True
+    _HAS_PRIORITY_ORDER = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)

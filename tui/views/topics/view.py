@@ -104,8 +104,8 @@ class TopicsView(DetailedTableView):
     CAN_MARK = True
     _ROWS = Kind.TOPIC
     _SEARCHED = "topic names"
-    _APPLIES_QUALIFIERS = True
-    _PUTS_SOME_FIRST = True
+    _FILTERS_OWN_ROWS = True
+    _HAS_PRIORITY_ORDER = True
     _HAS_PROBLEM_TOGGLE = True
     _DETAILS_IGNORE_FILTER = True
 
