@@ -65,7 +65,7 @@ from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.frozen import frozen
 
-UNDO_CAUTION = "this can permanently delete records: "
+UNDO_CAUTION = "(can permanently delete records) "
 """The prefix of undo instructions that, for example, shorten the retention again."""
 _NormalizedValue = tuple[str | Decimal, ...] | None
 """A config value as normalized by `normalize_config_value`, or None if the value is inherited."""

@@ -50,7 +50,7 @@ async def test_bulk_config_change_updates_all_topics_in_one_request(
     )
     assert plan.warnings == ()
     assert plan.undo == (
-        "this can permanently delete records: "
+        "(can permanently delete records) "
         "ktui config set --topic orders --topic payments retention.ms=1000; "
         "ktui config delete --topic refunds retention.ms"
     )
