@@ -16,10 +16,12 @@ from zoneinfo import ZoneInfo
 
 import aiohttp
 import pytest
+from aiohttp import web
+from aiohttp.test_utils import RawTestServer
 from confluent_kafka import Producer
 
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.network.non_kafka_servers import LocalServer
+from tests.support.network.non_kafka_servers import LocalServer, closed_port
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.browser import chromium
 from tests.support.programs.terminal import ROOT
@@ -107,6 +109,7 @@ async def test_visitor_logs_in_watches_the_brokers_and_reloads_a_tail_by_key(
         await browser.until(lambda text: "read-only" in text, IS_DRAWN)
         assert browser.logins
         assert TOKEN not in await browser.evaluate("location.href + document.documentElement.outerHTML")
+        assert await browser.evaluate("localStorage.length") == 0
         await browser.type("2")
         await browser.until(
             lambda text: all(re.search(f"{address} +up", text) for address in brokers),
@@ -185,6 +188,68 @@ async def test_visitor_logs_in_follows_links_and_goes_back_beside_another_server
                 f"{IS_DRAWN} && location.search == '?tab=configuration'",
             )
             assert "token" not in str(browser.referers)
+
+
+async def test_login_reaches_no_other_port_and_lasts_until_the_token_changes(tmp_path):
+    received = []
+
+    async def record(request):
+        received.append(dict(request.headers))
+        return web.Response(text="another server")
+
+    async def open_page(url):
+        await browser.evaluate("window.isOld = true")
+        await browser.call("Page.navigate", url=url)
+
+    async def shows_console(path):
+        await browser.until(
+            lambda text: "read-only" in text, f"{IS_DRAWN} && location.href == '{site}{path}'"
+        )
+
+    async def shows_form(problem):
+        await browser.until(
+            lambda _: True,
+            "!window.isOld && document.activeElement?.name == 'token'"
+            f" && /{problem}/.test(document.querySelector('.login [role=alert]').innerText)",
+        )
+
+    async def submit(token):
+        await browser.call("Input.insertText", text=token)
+        await browser.evaluate("document.querySelector('.login button').click()")
+
+    site = f"http://localhost:{(port := free_port())}"
+    broker = closed_port()
+    async with chromium(tmp_path / "profile", "localhost", LOGIN) as browser, RawTestServer(record) as other:
+        with serving("-b", broker, port=port) as (address, _):
+            fetch_page(f"http://{address}/")
+            await open_page(f"{site}/groups?filter=a")
+            await shows_form("^$")
+            await submit("wrong")
+            await shows_form("token is wrong")
+            assert not browser.sockets
+            await submit(TOKEN)
+            await shows_console("/groups?filter=a")
+
+            await open_page(f"http://localhost:{other.port}/")
+            await browser.until(lambda _: True, "document.body?.innerText == 'another server'")
+            assert await browser.evaluate("localStorage.length") == 0
+            assert not {"Cookie", "Authorization"} & set().union(*received)
+            assert site not in str(received)
+            async with aiohttp.ClientSession(headers=received[0] | {"Host": address}) as session:
+                with pytest.raises(aiohttp.WSServerHandshakeError, match="401"):
+                    await session.ws_connect(f"http://{address}/ws")
+
+        with serving("-b", broker, port=port):
+            fetch_page(f"http://{address}/")
+            await open_page(f"{site}/topics?token=outdated")
+            await shows_console("/topics")
+
+        with serving("-b", broker, port=port, output=tmp_path / "output"):
+            token = printed_url(tmp_path / "output").partition("?token=")[2]
+            await open_page(f"{site}/brokers")
+            await shows_form("^$")
+            await open_page(f"{site}/brokers?token={token}")
+            await shows_console("/brokers")
 
 
 @pytest.fixture

@@ -104,10 +104,7 @@ def serve(
     try:
         # The consoles inherit the environment. Passed as options, its values would override the profile.
         command = shlex.join(visitor_command(without_environment(connection | given)))
-        title = f"{target.name or next(iter(target.bootstrap_servers), target.zookeeper)} - ktui"
-        ConsoleServer(
-            command, host=host.strip("[]"), port=port, title=title, proxy=proxy, token=token
-        ).serve()
+        ConsoleServer(command, host=host.strip("[]"), port=port, proxy=proxy, token=token).serve()
     except OSError as error:
         # asyncio puts the address before the reason, and from Python 3.13 also the error number.
         reason = re.sub(r".*: (\[errno \d+\] )?", "", error.strerror or str(error))

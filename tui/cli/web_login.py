@@ -1,28 +1,28 @@
-"""The login of `ktui serve`: a token that visitors exchange for a cookie. Requires the `serve` extra."""
+"""The login of `ktui serve`: a token that the page exchanges for a key. Requires the `serve` extra.
+
+There is no cookie, because browsers send cookies to every port of a host. The page keeps the key in the storage of
+its origin, and offers it as a WebSocket subprotocol, which unlike a URL stays out of a proxy's access log.
+"""
 
 from __future__ import annotations
 
-import hashlib
 import hmac
 import re
 import secrets
 from pathlib import Path
-from string import Template
 from typing import Final
-from urllib.parse import unquote_plus
 
-from aiohttp import web
+from aiohttp import hdrs, web
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
-from ktui.tui.cli.public_url import PublicUrl
 from ktui.tui.profiles.secret_sources import is_open_to_others
 
-_PARAMETER: Final = "token"
+TOKEN_PARAMETER: Final = "token"
+_PROTOCOL: Final = "ktui"
 _TOKEN: Final = re.compile(r"[\w.~+/=-]{16,1024}", re.ASCII)
 _MAX_FILE_BYTES: Final = 4096
-_FORM: Final = Path(__file__).with_name("web") / "login.html"
 
 
 def read_token(path: Path) -> Secret:
@@ -42,87 +42,59 @@ def read_token(path: Path) -> Secret:
 
 
 class Login:
-    """The check that a request has the token or its cookie. Without `token`, a random one is used."""
+    """The check that a request has the token or its key. Without `token`, a random one is used."""
 
-    def __init__(self, token: Secret | None, *, port: int, proxy: PublicUrl | None) -> None:
+    def __init__(self, token: Secret | None) -> None:
         self._token = token or Secret(secrets.token_hex(24))
-        self.printed_query = "" if token else f"?{_PARAMETER}={self._token.reveal()}"
+        self.printed_query = "" if token else f"?{TOKEN_PARAMETER}={self._token.reveal()}"
         """The query of the URL to print, which is empty if the operator already has the token."""
-        self._port = port
-        self._proxy = proxy
-        self._prefix = "" if proxy is None else proxy.prefix
-        # Browsers send a cookie to every port of a host, so it must not be the token itself.
-        self._cookie = Secret(hmac.new(self._token.reveal().encode(), b"cookie", "sha256").hexdigest())
+        # The key stays valid after a restart with the same token, and has only characters that a subprotocol allows.
+        self._key = Secret(hmac.new(self._token.reveal().encode(), b"page key", "sha256").hexdigest())
 
-    async def intercept(self, request: web.Request, path: str, *, is_https: bool) -> web.Response | None:
-        """Return the response to a login or to a visitor who needs one, or None if the request may proceed.
+    async def exchange(self, request: web.Request) -> web.Response:
+        """Return the key to a page that posts the token or the key. Raises HTTPUnauthorized.
 
-        `path` is the requested path without the proxy's prefix.
+        A visitor whose proxy sends the token gets an empty response, because the key would outlast their password.
         """
-        offered = await _offered_token(request)
-        is_logged_in = self._is_logged_in(request)
-        if offered is None:
-            return None if is_logged_in else _form("")
-        is_right = _matches(offered.strip(), self._token)
-        if not (is_right or is_logged_in):
-            return _form("That token is wrong. The token may have changed when the server restarted.")
-        response = web.Response(status=303, headers={"Location": self._address_without_token(request, path)})
-        if is_right:
-            # With Strict, a link in a chat or an alert would lead to the form every time.
-            response.set_cookie(
-                self._cookie_name(request),
-                self._cookie.reveal(),
-                path=self._prefix or "/",
-                httponly=True,
-                samesite="Lax",
-                secure=is_https,
-            )
-        return response
+        form = await _read_form(request)
+        # A terminal copies the printed URL as a whole.
+        token = form.get(TOKEN_PARAMETER, "").rpartition(f"?{TOKEN_PARAMETER}=")[2].strip()
+        if _matches(token, self._token) or _matches(form.get("key", ""), self._key):
+            return web.Response(text=self._key.reveal())
+        self.require(request)
+        return web.Response(text="")
 
-    def _is_logged_in(self, request: web.Request) -> bool:
-        scheme, _, credentials = request.headers.get("Authorization", "").partition(" ")
+    def require(self, request: web.Request) -> None:
+        """Raise HTTPUnauthorized unless the request has the bearer token, or the key as a subprotocol."""
+        scheme, _, credentials = request.headers.get(hdrs.AUTHORIZATION, "").partition(" ")
         if scheme.lower() == "bearer" and _matches(credentials.strip(), self._token):
-            return True
-        # aiohttp's parser can drop every cookie after a malformed one from another application on the host.
-        cookies = (cookie.strip().partition("=") for cookie in request.headers.get("Cookie", "").split(";"))
-        name = self._cookie_name(request)
-        return any(key == name and _matches(value, self._cookie) for key, _, value in cookies)
-
-    def _cookie_name(self, request: web.Request) -> str:
-        """Return a name that differs between the servers on a host, even if SSH forwards them from equal ports.
-
-        It stays the same after a restart, so that old cookies do not pile up.
-        """
-        server = repr((request.host, self._port, self._proxy))
-        return f"ktui-{hashlib.sha256(server.encode()).hexdigest()[:12]}"
-
-    def _address_without_token(self, request: web.Request, path: str) -> str:
-        pairs = request.rel_url.raw_query_string.split("&")
-        query = "&".join(pair for pair in pairs if unquote_plus(pair.partition("=")[0]) != _PARAMETER)
-        relative = path.lstrip("/\\")  # Browsers read what follows two slashes as a host.
-        return f"{self._prefix}/{relative}{'?' if query else ''}{query}"
+            return
+        if not any(_matches(protocol, self._key) for protocol in _offered_protocols(request)):
+            raise web.HTTPUnauthorized(
+                text="The token is missing or wrong. Send it as Authorization: Bearer TOKEN.\n",
+                headers={hdrs.WWW_AUTHENTICATE: "Bearer"},
+            )
 
 
-async def _offered_token(request: web.Request) -> str | None:
-    """Return the token in the submitted form or in the URL, or None if there is none."""
-    if request.method == "POST" and request.content_type == "application/x-www-form-urlencoded":
-        try:
-            text = str((await request.post()).get(_PARAMETER, ""))
-        except (ValueError, LookupError):
-            return ""
-        return text.rpartition(f"?{_PARAMETER}=")[2]  # A terminal copies the printed URL as a whole.
-    return request.query.get(_PARAMETER)
+async def select_protocol(request: web.Request, response: web.StreamResponse) -> None:
+    """Select the subprotocol that the page offers beside its key. Browsers close the socket if none is selected."""
+    if isinstance(response, web.WebSocketResponse) and _PROTOCOL in _offered_protocols(request):
+        response.headers[hdrs.SEC_WEBSOCKET_PROTOCOL] = _PROTOCOL
+
+
+def _offered_protocols(request: web.Request) -> list[str]:
+    return [name.strip() for name in request.headers.get(hdrs.SEC_WEBSOCKET_PROTOCOL, "").split(",")]
+
+
+async def _read_form(request: web.Request) -> dict[str, str]:
+    """Return the fields of a URL-encoded form, or no fields if the body is anything else."""
+    if request.content_type != "application/x-www-form-urlencoded":
+        return {}
+    try:
+        return {name: str(value) for name, value in (await request.post()).items()}
+    except (ValueError, LookupError):
+        return {}
 
 
 def _matches(text: str, secret: Secret) -> bool:
     return text.isascii() and hmac.compare_digest(text, secret.reveal())
-
-
-def _form(problem: str) -> web.Response:
-    """Return the login form. It posts to its own address, so a deep link opens after the login."""
-    return web.Response(
-        status=401,
-        text=Template(_FORM.read_text(encoding="utf-8")).substitute(problem=problem),
-        content_type="text/html",
-        headers={"WWW-Authenticate": "Bearer"},
-    )

@@ -13,10 +13,11 @@ from copy import copy
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Final
-from urllib.parse import urlsplit
+from urllib.parse import urlencode, urlsplit
 
 from aiohttp import WSCloseCode, WSMsgType, web
 from aiohttp.http import HttpProcessingError
+from aiohttp.typedefs import Handler
 from textual_serve.app_service import AppService
 from textual_serve.server import Server
 
@@ -27,7 +28,7 @@ from ktui.tui.actions import paths
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.cli.public_url import PublicUrl
 from ktui.tui.cli.screens import SCREENS
-from ktui.tui.cli.web_login import Login
+from ktui.tui.cli.web_login import TOKEN_PARAMETER, Login, select_protocol
 from ktui.tui.tty.charset import ASCII_VARIABLE
 
 _log = logging.getLogger(__name__)
@@ -42,6 +43,7 @@ _TERMINAL_ENV: Final = {"TERM": "xterm-256color", "COLORTERM": "truecolor", ASCI
 _CONTENT_SECURITY_POLICY: Final = "default-src 'self' 'unsafe-inline' data:"
 """The policy that prevents the page from loading anything from another origin."""
 _HEALTH_PATH: Final = "/healthz"
+_LOGIN_PATH: Final = "/login"
 
 _GUARDED_METHODS: Final = ("_make_app", "_process_messages", "handle_index", "handle_websocket")
 """The textual-serve methods that are overridden to check requests. If it renamed any, the checks would be bypassed."""
@@ -52,7 +54,8 @@ _is_admitted: Final = ContextVar("is_admitted", default=False)
 class ConsoleServer(Server):
     """A web server that runs a console for each visitor who has logged in, and rejects other hosts and origins.
 
-    Its links have no scheme or host, because the listen address may be a wildcard or behind a proxy.
+    The page and its static files need no login, so they must say nothing about the cluster.
+    The page's links have no scheme or host, because the listen address may be a wildcard or behind a proxy.
     """
 
     def __init__(
@@ -61,16 +64,15 @@ class ConsoleServer(Server):
         *,
         host: str,
         port: int = 8000,
-        title: str = "ktui",
         proxy: PublicUrl | None = None,
         token: Secret | None = None,
     ) -> None:
-        self._login = Login(token, port=port, proxy=proxy)
+        self._login = Login(token)
         self._sockets: set[web.WebSocketResponse] = set()
         self._proxy = proxy
         self._prefix = "" if proxy is None else proxy.prefix
         super().__init__(
-            command, host=host, port=port, title=title, templates_path=Path(__file__).with_name("web")
+            command, host=host, port=port, title="ktui", templates_path=Path(__file__).with_name("web")
         )
         if proxy is not None:
             self.public_url = proxy.origin + proxy.prefix
@@ -95,6 +97,9 @@ class ConsoleServer(Server):
         """
         logging.basicConfig(level="DEBUG" if self.debug else "INFO", format="%(message)s", stream=sys.stdout)
         logging.getLogger("aiohttp.access").disabled = True
+        logging.getLogger(
+            "aiohttp.websocket"
+        ).disabled = True  # It quotes the subprotocols, which have the key.
         logging.getLogger("aiohttp.server").addFilter(_omit_malformed_request)
 
     async def on_startup(self, app: web.Application) -> None:
@@ -121,6 +126,7 @@ class ConsoleServer(Server):
         app = await super()._make_app()
         app.middlewares.append(self._admit)
         app.on_response_prepare.append(_keep_private)
+        app.on_response_prepare.append(select_protocol)
         if self._prefix:  # Some proxies pass the prefix on, and others remove it.
             app.router.add_static(f"{self._prefix}/static", self.statics_path)
             app.router.add_get(f"{self._prefix}/ws", self.handle_websocket)
@@ -150,8 +156,8 @@ class ConsoleServer(Server):
         return not is_proxied and origin.partition("://")[2] == host
 
     @web.middleware
-    async def _admit(self, request: web.Request, handler: Any) -> web.StreamResponse:
-        """Reject a request whose Host header does not name this server, or whose visitor has not logged in.
+    async def _admit(self, request: web.Request, handler: Handler) -> web.StreamResponse:
+        """Reject a request whose Host header does not name this server, or that lacks a login that it needs.
 
         The first prevents DNS rebinding: any website could point its name at this machine and read cluster data.
         """
@@ -163,24 +169,25 @@ class ConsoleServer(Server):
         path = self._path(request)
         if path == _HEALTH_PATH:
             return web.Response(text="ok\n")
-        is_https = (
-            self._proxy is not None
-            and self._proxy.origin.startswith("https:")
-            and _hostname(request.host) == self._proxy.hostname
-        )
-        if (login := await self._login.intercept(request, path, is_https=is_https)) is not None:
-            return login
+        if path == _LOGIN_PATH and request.method == "POST":
+            return await self._login.exchange(request)
+        route = request.match_info.route
+        if route.handler == self.handle_index or isinstance(route.resource, web.StaticResource):
+            return await handler(request)
+        self._login.require(request)
         token = _is_admitted.set(True)
         try:
-            response: web.StreamResponse = await handler(request)
+            return await handler(request)
         finally:
             _is_admitted.reset(token)
-        return response
 
     async def handle_index(self, request: web.Request) -> Any:
         """Serve the HTML page for a valid path, with a Content-Security-Policy header."""
         if "screen" in request.query:
-            raise web.HTTPFound(self._prefix + paths.location_path(_resolve_path(request.query["screen"])))
+            target = self._prefix + paths.location_path(_resolve_path(request.query["screen"]))
+            if token := request.query.get(TOKEN_PARAMETER):  # The page has yet to log in with it.
+                target += f"{'&' if '?' in target else '?'}{urlencode({TOKEN_PARAMETER: token})}"
+            raise web.HTTPFound(target)
         _resolve_path(self._path(request))
         response = await super().handle_index(request)
         sockets = f"ws://{request.host} wss://{request.host}"
@@ -203,7 +210,9 @@ class ConsoleServer(Server):
             )
             raise web.HTTPForbidden
         size = {name: str(clamp_dimension(name, request.query.get(name))) for name in _DEFAULT_SIZE}
-        path = f"{self._path(request).removeprefix('/ws')}?{request.rel_url.raw_query_string}"
+        # The path becomes part of a command line, which other users can see.
+        query = request.rel_url.without_query_params(TOKEN_PARAMETER).raw_query_string
+        path = f"{self._path(request).removeprefix('/ws')}?{query}"
         _log.info("A visitor from %s opened the %s screen", request.remote, _resolve_path(path).screen)
         visitor_server = copy(self)  # other visitors may arrive before this console has started
         visitor_server.command = f"export {paths.VARIABLE}={shlex.quote(path)}; exec {self.command}"
