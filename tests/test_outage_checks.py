@@ -66,6 +66,7 @@ def test_outage_checks_fail_if_the_screen_reports_a_running_node_as_down(
         (health_checks.header, "broker 2 is down", "1 partition is offline"),
         (health_checks.overview, "│ under-replicated 1\n│ at min ISR 1", "│ at min ISR 1"),
         (health_checks.topics, " usual  1  3  2  1 at min ISR", " usual  1  3  2  ok"),
+        (health_checks.topics, " usual  1  ▲3  2  1 at min ISR", " usual  1  ▲3  2  no spare"),
         (health_checks.partitions, " usual 0 1 2/3 at min ISR", " usual 0 1 2/3 under-replicated"),
         (
             health_checks.problems_by_topic,

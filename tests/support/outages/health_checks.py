@@ -170,7 +170,7 @@ def brokers(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterato
 @_continuous
 def topics(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator[str]:
     table = screen.partition("\n─")[0]
-    rows = re.findall(rf"(?m)^\W*([a-z][\w-]*) .*? \d+ +[\d?]+ ?▲? +[\d?]+ +(?:(\d+) )?({_WORD})", table)
+    rows = re.findall(rf"(?m)^\W*([a-z][\w-]*) .*? \d+ +▲?[\d?]+ +[\d?]+ +(?:(\d+) )?({_WORD})", table)
     return _topic_summaries(partitions, rows)
 
 
