@@ -7,6 +7,7 @@ import random
 import subprocess
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
@@ -35,6 +36,7 @@ PROPERTIES = {
 GROUPS = ("seeded-0", "seeded-1", "seeded-2")
 PARTITIONS = 6
 HOUR_S = 3600
+RENEW_INTERVAL_S = 15
 
 
 @pytest.fixture(scope="module")
@@ -154,6 +156,16 @@ def commit_seeded(real: Real, *, with_expiring: bool = False) -> bool:
     return all(len(offsets_of(real, group)) == 4 for group in GROUPS)
 
 
+def export_with_tool(real: Real, *words: str) -> str:
+    """Run Kafka's tool, and renew the seeded offsets meanwhile, because it can take longer than their retention."""
+    commit_seeded(real)
+    with ThreadPoolExecutor(1) as pool:
+        tool = pool.submit(reset_with_tool, real.cluster.bootstrap_servers, *words, "--export", "--dry-run")
+        while not wait([tool], RENEW_INTERVAL_S).done:
+            commit_seeded(real)
+    return tool.result()
+
+
 def test_every_reset_agrees_with_kafkas_tool_on_missing_expired_and_out_of_range_offsets(
     real: Real, tmp_path: Path
 ) -> None:
@@ -168,8 +180,7 @@ def test_every_reset_agrees_with_kafkas_tool_on_missing_expired_and_out_of_range
     groups = [word for group in GROUPS for word in ("--group", group)]
 
     def by_tool(*words: str) -> set[str]:
-        commit_seeded(real)
-        output = reset_with_tool(real.cluster.bootstrap_servers, *groups, *words, "--export", "--dry-run")
+        output = export_with_tool(real, *groups, *words)
         assert "Error:" not in output or "--shift-by" in words, output
         return {line for line in output.replace('"', "").splitlines() if line.startswith(GROUPS)}
 
