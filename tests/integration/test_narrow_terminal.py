@@ -19,7 +19,7 @@ from tests.support.programs.terminal import Terminal, ktui
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 WITHOUT_TABLES = (
     "completion", "connector describe", "connector validate", "demo", "events", "help", "produce", "record", "replay",
-    "sandbox", "schema check", "schema diff", "schema show", "serve", "topic backup", "watch",
+    "sandbox", "schema check", "schema diff", "schema show", "serve", "topic backup", "topic export", "watch",
 )  # fmt: skip
 UNBREAKABLE = re.compile(r" *(\S+|\W*ktui [a-z-].*)")
 """A line with one word or one command, which must survive being copied."""
