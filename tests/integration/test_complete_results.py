@@ -62,8 +62,15 @@ READS: Final = {
     "quota list": "quotas.entity.user",
 }
 """Each command, with the path to the values in its JSON output that must all be there."""
-TESTED_ELSEWHERE: Final = {"topic diff", "mirror status", "connector list", "schema list", "topic backup"}
-"""The commands that need another server or write a file. Their own tests inject the faults."""
+TESTED_ELSEWHERE: Final = {
+    "topic diff",
+    "mirror status",
+    "connector list",
+    "schema list",
+    "topic backup",
+    "topic export",
+}
+"""The commands that need another server, write a file or have no JSON. Their own tests inject the faults."""
 
 
 class Result(NamedTuple):
