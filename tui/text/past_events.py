@@ -49,7 +49,7 @@ def describe_period(past: Past, format_time: FormatTime) -> str:
 
 def describe_limits(past: Past) -> list[str]:
     """Return the sentences that say what the source cannot show, and why there is no more."""
-    unknown = [f"Not known: {', '.join(past.unknown)}"] if past.unknown else []
+    unknown = [f"Unknown: {', '.join(past.unknown)}"] if past.unknown else []
     return [_punctuated(safe(text)) for text in (*unknown, *past.notes)]
 
 

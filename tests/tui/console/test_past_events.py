@@ -13,6 +13,7 @@ from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.past import sources
 from ktui.adapters.past.model import Past, PastSource
+from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.adapters.timeline.timeline import Timeline
@@ -22,8 +23,10 @@ from ktui.tui.console.saved.run import Run
 from ktui.tui.text.events import short_outcome, summarize_event_group
 from ktui.tui.text.past_events import describe_coverage, full_history_advice
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
-from tests.tui.builders import NOW, small
+from tests.tui.builders import NOW, kraft, small
+from tests.tui.builders import topic as cluster_topic
 from tests.tui.harness import Console, console
+from tests.tui.rate_builders import rates
 
 ORDERS = topic("orders")
 QUIET = Past(PastSource.METADATA_LOG, NOW - 3600, NOW, unknown=("old values",))
@@ -44,7 +47,11 @@ def outage(*, heals: bool = True) -> Past:
 
 @asynccontextmanager
 async def opened(
-    monkeypatch: pytest.MonkeyPatch, past: Past, calls: list[str], snapshot: ClusterSnapshot | None = None
+    monkeypatch: pytest.MonkeyPatch,
+    past: Past,
+    calls: list[str],
+    snapshot: ClusterSnapshot | None = None,
+    size: tuple[int, int] = (80, 24),
 ) -> AsyncIterator[Console]:
     async def read_past(*_: object) -> Past:
         calls.append("past")
@@ -59,7 +66,9 @@ async def opened(
     live = ScriptedCluster()
     live.now = NOW
     live.load(ORDERS)
-    async with console(snapshot or small(), cluster=object(), target=ConnectionConfig()) as running:
+    async with console(
+        snapshot or small(), size=size, cluster=object(), target=ConnectionConfig()
+    ) as running:
         running.feed.publish(timeline=live.reducer.timeline.view)
         await running.pass_time(1)
         assert not calls
@@ -85,11 +94,29 @@ async def test_past_is_one_line_of_the_overview_and_rows_of_events(monkeypatch: 
         await running.pass_time(1)
         assert "was ongoing" in running.line_with("broker 2 down")
         assert "from 13:00:00 to 14:00:00 (metadata log)" in running.text
-        assert "Not known: old values." in running.text
+        assert "Unknown: old values." in running.text
         await running.publish(replace(small(), cluster_id="another"))
         await running.pass_time(1)
         assert "broker 2 down" not in running.text
     assert calls == ["past"]
+
+
+@pytest.mark.parametrize(("size", "is_summarized"), [((80, 24), True), ((160, 45), False)])
+async def test_notes_on_the_past_shrink_to_one_line_before_they_displace_traffic_changes(
+    monkeypatch: pytest.MonkeyPatch, size: tuple[int, int], is_summarized: bool
+) -> None:
+    past = replace(short_outages(2, 3, 2, 3), source=PastSource.ZOOKEEPER)
+    names = [f"idle-{number}" for number in range(10)]
+    stops = dict.fromkeys(names, TrafficChange("stop", NOW, 100, 0))
+    snapshot = kraft([cluster_topic(name, 1) for name in names])
+    async with opened(monkeypatch, past, [], snapshot, size) as running:
+        await running.move(rates(dict.fromkeys(names, (100.0, 0.0)), changes=stops))
+        await running.press("7")
+        await tick_until_loaded(running)
+        await running.pass_time(1)
+        assert "idle-0 stopped, was 100 msg/s" in running.text
+        assert ("Before the console opened: partly unknown." in running.text) is is_summarized
+        assert ("Unknown: old values." in running.text) is not is_summarized
 
 
 async def test_leader_epochs_are_read_only_once_events_is_opened(monkeypatch: pytest.MonkeyPatch) -> None:

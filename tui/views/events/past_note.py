@@ -7,13 +7,21 @@ from ktui.tui.text.past_events import describe_limits, describe_period, full_his
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
-def past_lines(state: ConsoleState, *, is_recorded: bool, is_brief: bool) -> list[Line]:
-    """Return the past's period, source and limits. `is_brief` leaves out the pointer to older events."""
-    lines = _coverage_lines(state, points_to_older=not (is_brief or is_recorded))
-    return [*lines, _pointer("To replay the recording:", ":earlier TIME")] if is_recorded else lines
+def replay_pointer() -> Line:
+    return _pointer("To replay the recording:", ":earlier TIME")
 
 
-def _coverage_lines(state: ConsoleState, *, points_to_older: bool) -> list[Line]:
+def coverage_summary(state: ConsoleState) -> list[Line]:
+    """Return one line in place of `coverage_lines`. It still says whether any of the past is unknown."""
+    past = state.past_events.past
+    if past is None or (past.source is not None and not describe_limits(past)):
+        return coverage_lines(state, points_to_older=False)[:1]
+    extent = "unknown" if past.source is None else "partly unknown"
+    return [_pointer(f"Before the console opened: {extent}. Details:", "ktui events --since 1h")]
+
+
+def coverage_lines(state: ConsoleState, *, points_to_older: bool) -> list[Line]:
+    """Return the past's period, source and limits."""
     past = state.past_events.past
     now = state.now()
     if not state.past_events.is_enabled:

@@ -31,7 +31,7 @@ from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
 from ktui.tui.views.events import rows as events
 from ktui.tui.views.events.details import entry_lines, event_group_lines
 from ktui.tui.views.events.elsewhere import changes_elsewhere
-from ktui.tui.views.events.past_note import past_lines
+from ktui.tui.views.events.past_note import coverage_lines, coverage_summary, replay_pointer
 from ktui.tui.views.events.rows import FilteredEventGroups
 from ktui.tui.views.events.subjects import entry_subject, group_subject
 from ktui.tui.views.help_page import HelpPage
@@ -40,6 +40,7 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 _RESERVED_ROWS: Final = 9
 """The height of the title, an empty table and the other hints."""
@@ -112,11 +113,16 @@ class EventsView(DetailedTableView):
         free = self.size.height - _RESERVED_ROWS
         listed = self.table.model.count
         rows = (free - listed) // 2 if listed else free  # The other half is for the details.
-        lines: list[Line] = []
-        if state.player is None:
-            lines += past_lines(state, is_recorded=self._is_recorded, is_brief=rows < _MIN_ROWS_FOR_ADVICE)
-        if self._broker is None:
-            lines[:0] = changes_elsewhere(state, rows, self.size.width, self._hint_height() - len(lines))
+        width = self.size.width
+        replay = [replay_pointer()] if self._is_recorded else []
+        height = self._hint_height() - len(replay)
+        current = changes_elsewhere(state, rows, width, height) if self._broker is None else []
+        past = coverage_lines(state, points_to_older=rows >= _MIN_ROWS_FOR_ADVICE and not replay)
+        if current and sum(len(wrap_line(line, width)) for line in (*current, *past)) > height:
+            past = coverage_summary(
+                state
+            )  # Current changes matter more, so the details give up a line if needed.
+        lines = [*current, *past, *replay]
         if self._hint_panel.display != bool(lines):
             self._hint_panel.display = bool(lines)
         self._hint_panel.show(lines)
