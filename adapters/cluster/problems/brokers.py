@@ -312,13 +312,18 @@ def check_cut_off_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             )
 
 
-def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """Yield a warning for each active broker that does not respond. Other clients may still reach it."""
-    refusing = {
+def refusing_brokers(snapshot: ClusterSnapshot) -> set[int | None]:
+    """Return the brokers that refused a probe or the request for their versions."""
+    return {
         fault.broker
         for fault in snapshot.faults
         if fault.what == VERSIONS and fault.kind is FailureKind.REFUSED
     } | {broker.id for broker in snapshot.brokers if broker.is_refusing}
+
+
+def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a warning for each active broker that does not respond. Other clients may still reach it."""
+    refusing = refusing_brokers(snapshot)
     for broker in snapshot.brokers:
         health = broker_health(snapshot, broker)
         if health.condition is NodeCondition.NOT_RESPONDING and health.since is not None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from itertools import islice
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
@@ -24,6 +25,7 @@ from ktui.adapters.cluster.partition_states import (
     partition_state,
     unjudged_partitions,
 )
+from ktui.adapters.cluster.problems.brokers import refusing_brokers
 from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     broker_health,
@@ -47,6 +49,7 @@ from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.advertised import merge_unreachable
 from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.migration import describe_broker_modes, dual_write_status
+from ktui.tui.text.node_states import broker_label
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.sources import describe_metadata_source
 from ktui.tui.text.unsupported import unsupported_names, unsupported_note
@@ -163,7 +166,7 @@ def _broker_table(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
         (
             str(broker.id),
             _format_address(broker),
-            _broker_state_text(broker, snapshot, problems).replace("-", " ").replace("missing", "down"),
+            _broker_state_cell(broker, snapshot, problems),
             *_broker_counts(broker, snapshot),
             safe(broker.rack or ""),
             str(broker.release or ""),
@@ -202,8 +205,16 @@ def _labelled_brokers(snapshot: ClusterSnapshot, problems: Sequence[Problem]) ->
         yield f"  {broker.id:>5}  {address:<{width}}  {state:<14} {numbers}{version}{rack}"
 
 
+def _broker_state_cell(broker: Broker, snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> str:
+    """Return the broker's state in the console's words."""
+    health = broker_health(snapshot, broker, problems)
+    if health.condition is NodeCondition.UP and is_broker_cordoned(snapshot, broker.id):
+        return CORDONED_LABEL
+    return broker_label(replace(broker, is_refusing=broker.id in refusing_brokers(snapshot)), health).text
+
+
 def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> str:
-    """Return the broker's state as text."""
+    """Return the broker's state for a pipe."""
     condition = broker_health(snapshot, broker, problems).condition
     if condition is NodeCondition.UP and is_broker_cordoned(snapshot, broker.id):
         return CORDONED_LABEL

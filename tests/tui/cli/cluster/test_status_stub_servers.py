@@ -55,6 +55,20 @@ async def test_broker_that_refuses_connections_fails_the_check_but_takes_no_part
     assert (code, healthy) == (ExitCode.UNHEALTHY, ExitCode.DONE)
 
 
+@pytest.mark.parametrize(("width", "state"), [(80, "refusing"), (None, "not responding")])
+async def test_broker_table_says_refusing_like_the_console_but_a_pipe_keeps_its_word(
+    closed_port: int,
+    capsys: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+    width: int | None,
+    state: str,
+) -> None:
+    monkeypatch.setattr("ktui.tui.cli.cluster.status_text.output_width", lambda: width)
+    with refusing(INVALID_REQUEST, elsewhere={2: closed_port}) as server:
+        _, _, text = await status_of(server, capsys)
+    assert f":{closed_port}  {state} " in text
+
+
 @pytest.mark.thorough
 async def test_status_reports_the_cluster_as_unreachable_if_all_advertised_ports_are_closed(
     closed_port: int, capsys: pytest.CaptureFixture[str]
