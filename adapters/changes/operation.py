@@ -255,6 +255,10 @@ class Operation(ABC, Generic[C]):
     def subject(self, change: C) -> ChangeSubject:
         """Return the resources that the change applies to."""
 
+    def heading(self, change: C) -> str | None:
+        """Return a heading for the plan, if the subject would not describe what the plan lists."""
+        return None
+
     def batch_subject(self, change: C) -> ChangeSubject:
         """Return the resource that distinguishes the change from the others in a batch."""
         return self.subject(change)

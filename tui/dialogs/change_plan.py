@@ -40,7 +40,7 @@ def plan_lines(
 
 def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, width: int) -> Iterator[Line]:
     """Yield the lines of a plan, putting the warnings before the facts if there are many facts."""
-    yield target_line(plan.subject.text, cluster, environment)
+    yield target_line(plan.operation.heading(plan.change) or plan.subject.text, cluster, environment)
     yield from objection_lines(plan)
     facts = [line(_console_text(fact, plan)) for fact in plan.facts]
     warnings = list(warning_lines(plan))

@@ -82,6 +82,12 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     def subject(self, change: ElectLeaders) -> ChangeSubject:
         return ChangeSubject.topics(*change.partitions)
 
+    def heading(self, change: ElectLeaders) -> str | None:
+        if len(change.partitions) < 2:
+            return None
+        count = sum(map(len, change.partitions.values()))
+        return f"{counted(count, 'partition')} in {counted(len(change.partitions), 'topic')}"
+
     def command_args(self, change: ElectLeaders) -> tuple[str, ...]:
         return ("partition", "elect", *partition_args(change.partitions))
 

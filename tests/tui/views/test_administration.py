@@ -266,6 +266,7 @@ async def test_leader_election_covers_all_topics_when_none_is_selected(stage: St
         await ui.press(screen)
         await opened(ui, "E")
         await ui.until(lambda: "payments-2   leader 3 → 1" in ui.text)
+        assert "4 partitions in 2 topics" in ui.text
         assert [f"{name}-{index}" in ui.text for name in ("orders", "payments") for index in range(3)] == [
             True, False, True, True, False, True,
         ]  # fmt: skip
