@@ -49,8 +49,10 @@ class ByteNotations:
         """Byte strings of which uncompressed data contains one if it matches. Most searches have none."""
         self.is_binary = bool(self._digits or self._binary) or b"\\" in text
         """Whether the condition spells bytes or escapes, so that binary data can be compared without decoding."""
-        spelled = filter(None, [*self._binary, self._digits.whole if self._digits else b""])
-        self.as_base64 = [_as_field(data) for data in spelled]
+        whole = list(filter(None, [*self._binary, self._digits.whole if self._digits else b""]))
+        self.spelled = [*whole, *self.unescaped]
+        """The bytes that the whole text stands for, in each notation that fits it."""
+        self.as_base64 = [_as_field(data) for data in whole]
         """The texts that JSON shows for a field with the bytes."""
 
     def _parse_base64(self, text: bytes) -> bytes:

@@ -25,7 +25,7 @@ from ktui.adapters.records.matching.key_field import KeyFieldTest
 from ktui.adapters.records.matching.key_shortcuts import KeyShortcuts
 from ktui.adapters.records.matching.key_spellings import SEARCHABLE_FORMS, TypedKey
 from ktui.adapters.records.matching.matched_keys import MatchedKeys
-from ktui.adapters.records.matching.part_reader import PartReader
+from ktui.adapters.records.matching.part_reader import PartReader, is_framed
 from ktui.adapters.records.matching.wrapped_keys import WrappedKey, may_be_wrapper
 
 _TEXT_FORMS: Final = frozenset((TextForm.TEXT, TextForm.JSON))
@@ -94,6 +94,13 @@ class KeyTest:
     @property
     def decodes(self) -> bool:
         return self.size is None
+
+    @property
+    def stored_bytes(self) -> bytes | None:
+        """Return the bytes of a key that was typed as it is stored, or None if the text may mean a decoded value."""
+        if self.typed and (printed := self.typed.printed_bytes) and is_binary_key(printed):
+            return printed
+        return next(filter(is_framed, self.notations.spelled), None)
 
     def holds(self, record: c.RecordContents) -> bool:
         """Return whether the record's key satisfies the condition. Raises `EvaluationPendingError`."""

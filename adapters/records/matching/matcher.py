@@ -105,6 +105,10 @@ class DisplayMatcher:
         self._survey = KeySurvey(key_format)
         self._has_key_schema = self._keys.has_file
         self._key_tests = [test for test in rewriter.key_tests if test.decodes]
+        if all(stored := [test.stored_bytes for test in self._key_tests]):
+            self._keys.sought_bytes = list(filter(None, stored))
+        self._needed_readers = [reader for reader in self._readers if not reader.is_compared_exactly]
+        """The readers whose failure to decode can hide a match."""
         self._shapes: set[object] = set()
         self._batches_to_survey = _SURVEYED_BATCHES if rewriter.key_conditions else 0
         self._records_to_decode = _DECODED_FIRST
@@ -341,7 +345,8 @@ class DisplayMatcher:
         # Finding a key confirms that the keys were read in the right format.
         confirmed = self._keys if any(test.typed and test.has_matched for test in tests) else None
         if any(
-            reader.undecodable or (reader.reasons and reader is not confirmed) for reader in self._readers
+            reader.undecodable or (reader.reasons and reader is not confirmed)
+            for reader in self._needed_readers
         ):
             return False
         if any(test.is_impossible or test.suspect for test in self._sought):
@@ -355,7 +360,7 @@ class DisplayMatcher:
 
     def explain(self, *, has_matches: bool) -> Iterator[str]:
         """Yield sentences about data that was not compared and, if nothing matched, about the keys and fields."""
-        for reader in self._readers:
+        for reader in self._needed_readers:
             for reason, _ in reader.reasons.most_common(1):
                 if count := reader.undecodable:
                     is_partial = (

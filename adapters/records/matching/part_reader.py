@@ -68,6 +68,8 @@ class PartReader:
         """The forms of the data that was displayed differently from its bytes."""
         self.is_compared_as_bytes = False
         """Whether the filter seeks only bytes, which binary data of an unknown format cannot hide."""
+        self.sought_bytes: list[bytes] = []
+        """The stored bytes that the conditions seek, or nothing if any condition seeks something else."""
         self.undecodable = 0
         self.reasons: Counter[str] = Counter()
         self.envelope: str | None = None
@@ -84,6 +86,11 @@ class PartReader:
         self.is_default = self.process is None and not form.is_explicit
         self.is_internal = form is DataFormat.AUTO and may_have_internal_records(topic)
         self._last: tuple[RecordContents | None, DecodedText | None] = (None, None)
+
+    @property
+    def is_compared_exactly(self) -> bool:
+        """Return whether the filter seeks only stored bytes with their schema ID, so that decoding adds no match."""
+        return bool(self.sought_bytes) and all(map(is_framed, self.sought_bytes))
 
     def data(self, record: RecordContents) -> bytes | None:
         return record.key if self.part is RecordPart.KEY else record.value
@@ -187,7 +194,7 @@ class PartReader:
         return self.decoder.has_schema(self.data(record) or b"", self.part, record.headers, self._topic)
 
     def _count_failure(self, record: RecordContents, reason: str) -> None:
-        if self.uses_schema(record):
+        if self.uses_schema(record) and not self.is_compared_exactly:
             self.report(f"Some {self.part}s could not be decoded and are compared as bytes: {reason}.")
             reason = "their schema could not be used"
         self.undecodable += 1
@@ -210,11 +217,20 @@ class PartReader:
             and not (self.has_schemas or may_have_internal_records(self._topic))
         ):
             self.may_lack_registry = False
+            if self._needs_no_registry(data, has_header=has_header):
+                return
             self.report(KEYS_AS_BYTES)
             if len(data) in _INTEGER_FORMS and not has_header:
                 self.report(_KEYS_MAY_BE_NUMBERS)
         elif has_schema or (foreign_framing(data) if inner else self._is_opaque(data)):
             self._count_undecodable(data, has_schema=has_schema)
+
+    def _needs_no_registry(self, key: bytes, *, has_header: bool) -> bool:
+        """Return whether the key's bytes decide the search. A key with its schema ID in a header has no prefix."""
+        if not (self.is_compared_exactly or (has_header and self.sought_bytes)):
+            return False
+        # The typed digits may be a string inside the key, such as a blockchain address.
+        return not any(sought.hex().encode() in key.lower() for sought in self.sought_bytes)
 
     def _is_opaque(self, data: bytes) -> bool:
         """Return whether data that was not decoded may hide what the filter searches for."""
@@ -256,6 +272,11 @@ class PartReader:
         if self.form is DataFormat.AUTO and not may_need_format(starts, self.part):
             return True
         return all(map(self.is_plain, filter(None, map(self.data, records))))
+
+
+def is_framed(data: bytes) -> bool:
+    """Return whether data starts with the schema ID of any registry."""
+    return has_schema_prefix(data) or bool(foreign_framing(data))
 
 
 def _stored_payload(envelope: str) -> str:
