@@ -38,6 +38,7 @@ from ktui.adapters.records.reading.start_lookups import StartLookups
 from ktui.adapters.records.reading.unconfirmed_end import confirm_ends
 from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import TailSpec
 
 log = logging.getLogger(__name__)
 
@@ -148,7 +149,7 @@ class TailEngine:
 
     async def _position_partitions(self) -> None:
         context = self.state
-        remaining_s = self._give_up_after_s - self._idle_s()
+        remaining_s = give_up_after_s(context.spec) - self._idle_s()
         has_cancelled = await self._starts.cancel_obsolete()
         if remaining_s >= 0 or has_cancelled:
             self._starts.start(is_last_attempt=remaining_s < _LAST_ATTEMPT_S)
@@ -399,14 +400,10 @@ class TailEngine:
                 context.finish(StopReason.END, "Reached the end.")
         elif remaining and all(cursor.is_truncated or self._is_blocked(cursor) for cursor in remaining):
             self._idle_since = now if self._idle_since is None else self._idle_since
-            if now - self._idle_since > self._give_up_after_s and self._starts.is_idle:
+            if now - self._idle_since > give_up_after_s(context.spec) and self._starts.is_idle:
                 self._give_up(remaining)
         else:
             self._idle_since = None
-
-    @property
-    def _give_up_after_s(self) -> float:
-        return max(_GIVE_UP_AFTER_S, self.state.spec.wait_s)
 
     def _idle_s(self) -> float:
         """Return how long a bounded tail has had only unreadable partitions left."""
@@ -468,6 +465,14 @@ class TailEngine:
         """Abandon the in-flight fetch of every broker reader."""
         for reader, _ in self._readers.values():
             reader.abandon()
+
+
+def give_up_after_s(spec: TailSpec) -> float:
+    """Return how long a bounded tail waits for unreadable partitions once all others are done.
+
+    The wait also applies if every replica is offline, because a broker that restarts looks the same.
+    """
+    return max(_GIVE_UP_AFTER_S, spec.wait_s)
 
 
 def unknown_topic_error(name: str) -> RequestError:

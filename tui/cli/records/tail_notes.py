@@ -1,4 +1,4 @@
-"""Reports problems while `ktui tail -f` runs, so that an unreadable topic does not look idle."""
+"""Reports problems while `ktui tail` runs, so that an unreadable topic does not look idle or hung."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ from typing import Final
 
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.records.account import START_GAPS, GapKind
+from ktui.adapters.records.reading.engine import give_up_after_s
 from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.lists.search_messages import describe_backlog
 
 _GRACE_S: Final = 3.0
@@ -40,6 +42,8 @@ class LiveNotes:
 
     def take(self, view: TailSnapshot, now: float) -> list[str]:
         """Return the messages that are new since the previous snapshot."""
+        if not view.spec.follows:
+            return self._outage_messages(view, now)  # The summary reports the rest.
         self._quiet_until = {shape: until for shape, until in self._quiet_until.items() if until > now}
         notes = []
         for note in view.notes:
@@ -123,4 +127,12 @@ class LiveNotes:
         self._failing_since |= dict.fromkeys(unreported, inf)
         self._outage_topics |= {topic for topic, _ in unreported}
         more = and_more(len(unreported) - 1)
-        return [f"Cannot read partition {first[0]}-{first[1]}{more}: {causes[first]}. Retrying."]
+        return [
+            f"Cannot read partition {first[0]}-{first[1]}{more}: {causes[first]}. {_describe_retries(view.spec)}"
+        ]
+
+
+def _describe_retries(spec: TailSpec) -> str:
+    if spec.follows:
+        return "Retrying."
+    return f"Retrying for up to {give_up_after_s(spec):g} seconds after all other partitions are read."

@@ -96,7 +96,7 @@ class SearchProgress:
         self._is_hidden = False
         self._line = ProgressLine()
         self.printed: set[str] = set()
-        """The messages that were printed as text while following, which the summary does not repeat."""
+        """The messages that were printed as text while reading, which the summary does not repeat."""
 
     @asynccontextmanager
     async def track(self, reading: ActiveTail) -> AsyncIterator[None]:
@@ -119,14 +119,13 @@ class SearchProgress:
             self._is_hidden = False
 
     async def _poll(self, reading: ActiveTail) -> None:
-        """Update the display periodically, if it is enabled. A tail that follows also reports its problems."""
+        """Update the display periodically, if it is enabled, and report problems as they happen."""
         notes = LiveNotes()
         has_reported_size = False
         while self._is_enabled or self._as_json:
             await asyncio.sleep(_POLL_INTERVAL_S)
-            if reading.state.spec.follows:
-                for message in notes.take(reading.view, asyncio.get_running_loop().time()):
-                    self.report(message)
+            for message in notes.take(reading.view, asyncio.get_running_loop().time()):
+                self.report(message)
             if not has_reported_size and (size_note := describe_other_partitions(reading.view)):
                 has_reported_size = True
                 self.report(size_note)
@@ -226,7 +225,7 @@ async def query_topic(
     from ktui.tui.cli.records.decoding import create_decoder
 
     brokers = _begin(target, spec, as_json=as_json)
-    progress = SearchProgress(is_wanted=not as_json)
+    progress = SearchProgress(is_wanted=not as_json, as_json=as_json)
     target = await settle_masks(brokers)
     decoder = create_decoder(target, _output_formats(spec, fields, as_json=as_json))
     columns = tail_text.MultiTopicColumns() if is_multi_topic(spec.topic) else None

@@ -164,6 +164,34 @@ async def test_partition_without_a_leader_makes_the_result_incomplete(run, log, 
     assert await run(spec, *options) == (code, 5, ["unavailable"])
 
 
+@EVERY_READ
+@pytest.mark.parametrize("as_json", [False, True])
+@pytest.mark.usefixtures("run")
+async def test_wait_for_a_leader_is_announced_once_and_outlasts_a_restart(cluster, log, capfd, spec, as_json):
+    log.leader = -1
+    command = tail_runner.tail_topic if spec.query.is_plain else tail_runner.query_topic
+    spec = replace(spec, filter=parse_filter("key=k", 0))
+    reading = asyncio.create_task(command(cluster.target, spec, as_json=as_json))
+    await asyncio.sleep(5)
+    (line,) = capfd.readouterr().err.splitlines()
+    assert (json.loads(line)["note"] if as_json else line.removeprefix("ktui: ")) == (
+        "Cannot read partition orders-0: there is currently no leader. "
+        "Retrying for up to 15 seconds after all other partitions are read."
+    )
+    await asyncio.sleep(5)
+    log.leader = 1
+    assert await reading == 0
+    assert "Cannot read" not in capfd.readouterr().err
+
+
+@pytest.mark.usefixtures("run")
+async def test_short_election_is_not_announced(cluster, log, capfd):
+    log.leader = -1
+    asyncio.get_running_loop().call_later(2, setattr, log, "leader", 1)
+    assert await tail_runner.tail_topic(cluster.target, SPEC, as_json=True) == 0
+    assert json.loads(capfd.readouterr().err)["matched"] == 10
+
+
 async def test_longer_timeout_outlasts_a_long_election(run, log):
     log.leader = -1
     asyncio.get_running_loop().call_later(25, setattr, log, "leader", 1)
@@ -185,6 +213,15 @@ async def test_records_that_retention_removed_are_no_failure(run, log):
 async def test_values_that_the_filter_cannot_decode_make_the_result_incomplete(run, log):
     log.append([(b"k", b"\0\0\0\0\7\x08paid")])
     assert await run(replace(SPEC, filter=parse_filter(".status=paid", 0))) == (2, 0, ["undecoded"])
+
+
+@EVERY_READ
+@pytest.mark.parametrize(
+    ("key", "result"), [("0x0000000001d80f", (0, 2, [])), ("1004", (2, 0, ["undecoded"]))]
+)
+async def test_avro_key_needs_no_registry_if_it_is_typed_as_printed(run, log, spec, key, result):
+    log.append([(b"\0\0\0\0\1\xd8\x0f", b"v"), (b"\0\0\0\0\1\xda\x0f", b"v")] * 2)
+    assert await run(replace(spec, filter=parse_filter(f"key={key}", 0), detects_keys=True)) == result
 
 
 @pytest.mark.parametrize(
