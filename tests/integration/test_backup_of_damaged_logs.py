@@ -67,8 +67,7 @@ def fill(real: Real, topic: str, key_prefixes: str, codec: str = "none") -> None
 def tail(real: Real, topic: str, *options: str, code: int = 0) -> tuple[list[int], dict]:
     ran = real.ktui("tail", topic, "--json", *options)
     assert ran.returncode == code, ran.stderr
-    summary = json.loads(ran.stderr.splitlines()[-1])
-    return [json.loads(line)["offset"] for line in ran.stdout.splitlines()], summary
+    return [json.loads(line)["offset"] for line in ran.stdout.splitlines()], json.loads(ran.stderr)
 
 
 @pytest.mark.parametrize("case", CASES)

@@ -124,8 +124,10 @@ class SearchProgress:
         has_reported_size = False
         while self._is_enabled or self._as_json:
             await asyncio.sleep(_POLL_INTERVAL_S)
-            for message in notes.take(reading.view, asyncio.get_running_loop().time()):
-                self.report(message)
+            # Without -f, programs parse standard error as one summary, and nobody watches it meanwhile.
+            if reading.state.spec.follows or not self._as_json:
+                for message in notes.take(reading.view, asyncio.get_running_loop().time()):
+                    self.report(message)
             if not has_reported_size and (size_note := describe_other_partitions(reading.view)):
                 has_reported_size = True
                 self.report(size_note)
@@ -225,7 +227,7 @@ async def query_topic(
     from ktui.tui.cli.records.decoding import create_decoder
 
     brokers = _begin(target, spec, as_json=as_json)
-    progress = SearchProgress(is_wanted=not as_json, as_json=as_json)
+    progress = SearchProgress(is_wanted=not as_json)
     target = await settle_masks(brokers)
     decoder = create_decoder(target, _output_formats(spec, fields, as_json=as_json))
     columns = tail_text.MultiTopicColumns() if is_multi_topic(spec.topic) else None

@@ -165,16 +165,15 @@ async def test_partition_without_a_leader_makes_the_result_incomplete(run, log, 
 
 
 @EVERY_READ
-@pytest.mark.parametrize("as_json", [False, True])
 @pytest.mark.usefixtures("run")
-async def test_wait_for_a_leader_is_announced_once_and_outlasts_a_restart(cluster, log, capfd, spec, as_json):
+async def test_wait_for_a_leader_is_announced_once_and_outlasts_a_restart(cluster, log, capfd, spec):
     log.leader = -1
     command = tail_runner.tail_topic if spec.query.is_plain else tail_runner.query_topic
     spec = replace(spec, filter=parse_filter("key=k", 0))
-    reading = asyncio.create_task(command(cluster.target, spec, as_json=as_json))
+    reading = asyncio.create_task(command(cluster.target, spec, as_json=False))
     await asyncio.sleep(5)
     (line,) = capfd.readouterr().err.splitlines()
-    assert (json.loads(line)["note"] if as_json else line.removeprefix("ktui: ")) == (
+    assert line.removeprefix("ktui: ") == (
         "Cannot read partition orders-0: there is currently no leader. "
         "Retrying for up to 15 seconds after all other partitions are read."
     )
@@ -188,6 +187,14 @@ async def test_wait_for_a_leader_is_announced_once_and_outlasts_a_restart(cluste
 async def test_short_election_is_not_announced(cluster, log, capfd):
     log.leader = -1
     asyncio.get_running_loop().call_later(2, setattr, log, "leader", 1)
+    assert await tail_runner.tail_topic(cluster.target, SPEC, as_json=False) == 0
+    assert "Cannot read" not in capfd.readouterr().err
+
+
+@pytest.mark.usefixtures("run")
+async def test_json_summary_stays_alone_on_standard_error_after_a_wait(cluster, log, capfd):
+    log.leader = -1
+    asyncio.get_running_loop().call_later(10, setattr, log, "leader", 1)
     assert await tail_runner.tail_topic(cluster.target, SPEC, as_json=True) == 0
     assert json.loads(capfd.readouterr().err)["matched"] == 10
 
