@@ -98,7 +98,9 @@ class KeyTest:
     @property
     def stored_bytes(self) -> bytes | None:
         """Return the bytes of a key that was typed as it is stored, or None if the text may mean a decoded value."""
-        if self.typed and (printed := self.typed.printed_bytes) and is_binary_key(printed):
+        if self.typed is None:
+            return None  # A prefix such as 00:1a:2b:3c:4d may also start a decoded string.
+        if (printed := self.typed.printed_bytes) and is_binary_key(printed):
             return printed
         return next(filter(is_framed, self.notations.spelled), None)
 
@@ -155,7 +157,16 @@ class KeyTest:
             return self.matched.accept(record, typed.closeness(reading))
         if not self.has_matched and (reading is not None or may_be_wrapper(key)):
             self._look_inside(record, key, reading)
+        if self._keys.sought_bytes and typed.typed in key and _has_id_header(record):
+            self._suspect_if_undecoded(record, key, reading)
         return False
+
+    def _suspect_if_undecoded(
+        self, record: c.RecordContents, key: bytes, reading: DecodedText | None
+    ) -> None:
+        """Note a key that contains the typed text, which may be a UUID that only resembles stored bytes."""
+        if reading is None or reading.note or not reading.is_by_schema:
+            self.suspect = self.suspect or c.PartialRecord(key, headers=tuple(record.headers))
 
     def _has_digits(self, typed: HexDigits, record: c.RecordContents, key: bytes) -> bool:
         """Return whether the typed digits select the key. If they are only displayed in it, remember the key."""

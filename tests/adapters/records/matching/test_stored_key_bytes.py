@@ -46,7 +46,7 @@ async def test_key_in_any_notation_of_its_bytes_needs_no_registry(key, key_forma
         (f"key=={PRINTED}", [1], True),
         (f"key!={PRINTED}", [0, 2], True),
         (f"key={PRINTED} or key=0x0000000002d80f", [1, 2], True),
-        ("key^=0x0000000001d8", [1], True),
+        ("key^=0x0000000001d8", [1], False),  # A decoded string may start like this.
         ("key=0x0000000001da0f", [], True),
         ("key=1004", [], False),
         (f"key={PRINTED} or key=1003", [1], False),
@@ -78,3 +78,13 @@ async def test_avro_string_that_looks_like_bytes_is_not_reported_absent(text, ha
     made = records(keys if has_header else [framed(1, key) for key in keys], has_header=has_header)
     run = await search(f"key={text}", made)
     assert offsets(run) == [1] or run.view().has_undecoded
+
+
+@pytest.mark.parametrize("key_format", [None, "text"])
+@pytest.mark.parametrize(
+    "text", ["0012abcd-1111-4222-8333-444455556666", "00:1a:2b:3c:4d:5e", "ABx9kQ2mZ7pL0aWq3Rt5Yg=="]
+)
+async def test_avro_string_that_spells_a_schema_id_by_chance_is_not_reported_absent(text, key_format):
+    made = records([avro("string", "other"), avro("string", text)], has_header=True)
+    run = await search_with(key_option("orders", text, key_format), made, None, None)
+    assert run.view().has_undecoded
