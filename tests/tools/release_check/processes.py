@@ -6,6 +6,7 @@ import os
 import signal
 import subprocess
 import time
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -59,11 +60,14 @@ class ProcessTree:
         self._process.wait()
 
     def _scan(self) -> None:
-        found: set[psutil.Process] = set()
-        # Each search reads the whole process table. Parents come first, so that only orphans need another search.
-        for member in sorted(self._members, key=lambda process: process.pid):
-            if member not in found and member.is_running():
-                with suppress(psutil.NoSuchProcess):
-                    found |= {member, *member.children(recursive=True)}
-        self._members = found
+        # `Process.children` would read the whole process table again for each orphaned broker.
+        children = defaultdict[int, list[psutil.Process]](list)
+        for process in psutil.process_iter(["ppid"]):
+            children[process.info["ppid"]].append(process)
+        pending = [member for member in self._members if member.is_running()]
+        self._members = set()
+        while pending:
+            member = pending.pop()
+            self._members.add(member)
+            pending += children.pop(member.pid, ())
         self._scanned_at = time.monotonic()
