@@ -53,7 +53,9 @@ def test_address_override_suggested_by_ktui_works_around_a_wrong_advertised_port
     )
     config = tmp_path / "ktui" / "config.toml"
     config.parent.mkdir()
-    config.write_text(f'[profiles.docker]\nbootstrap_servers = "{bootstrap}"\n{setting}\n')
+    # The node also has too few brokers for the offsets topic, which is critical.
+    accepted = 'problems = { ignore = ["internal-topic-missing"] }'
+    config.write_text(f'[profiles.docker]\nbootstrap_servers = "{bootstrap}"\n{setting}\n{accepted}\n')
     done = ktui("status", "-p", "docker", "--timeout", "30", XDG_CONFIG_HOME=str(tmp_path))
     assert done.returncode == 0, done.stdout + done.stderr
 

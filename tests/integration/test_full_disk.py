@@ -105,7 +105,14 @@ def test_broker_disk_usage_is_a_warning_at_90_percent_and_critical_at_97_percent
             1,
             SuggestedAction.INVESTIGATE,  # A single broker cannot be balanced.
         )
-        assert amber.impact.used == pytest.approx(0.9, abs=0.02)
+        # The warning can come from a poll while the filler was still growing.
+        live.wait(
+            lambda _: (
+                [one.impact.used for one in live.feed.cluster_state.problems.counted_problems]
+                == [pytest.approx(0.9, abs=0.02)]
+            ),
+            SERVER_PATIENCE_S,
+        )
         disk.fill(0.97)
         (red,) = wait_for("a disk is used by 97%", "red")
         assert red.key == amber.key
