@@ -202,7 +202,7 @@ async def task_shots(studio: Studio) -> None:
     await studio.take("dead-letters", "3", *command("dlq invoices-dlt"), showing="no currency", after_s=2.0)
     search = command("tail orders,payments,stock,clicks c42")
     await studio.take("search", "1", *search, showing="amount", after_s=TAIL_S)
-    await studio.take("resend", "up", "P", showing="Resend a record", after_s=TAIL_S)
+    await studio.take("send-again", "up", "P", showing="Resend a record", after_s=TAIL_S)
     await studio.take("groups", "escape", "ctrl+x", "6", showing="STUCK", after_s=TAIL_S)
     await studio.take("why", "g", "W", showing="stuck on one record", after_s=2.0)
     await studio.pilot.resize_terminal(*WIDE)
