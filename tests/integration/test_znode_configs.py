@@ -43,7 +43,8 @@ OVERRIDES = {
 }
 DYNAMIC = (
     (
-        ("--broker-defaults",),
+        # Before Kafka 3.7, this min ISR stops the writes to topics with one replica.
+        ("--broker-defaults", "--confirm", "all brokers"),
         {"min.insync.replicas": "2", "log.retention.ms": "7200000", "log.cleanup.policy": "compact"},
     ),
     (("--broker", "1"), {"min.insync.replicas": "3", "message.max.bytes": "500000", "log.roll.ms": "600000"}),
@@ -90,9 +91,9 @@ async def test_derived_configs_equal_the_brokers_with_static_and_dynamic_default
     wait_until(lambda: all(map(real.client.topic, topics)), SERVER_PATIENCE_S, "the topics exist")
     target = ConnectionConfig(parse_addresses(real.cluster.bootstrap_servers, "-b"))
 
-    for owner, values in (((), {}), *DYNAMIC):
+    for options, values in (((), {}), *DYNAMIC):
         if values:
-            real.done("config", "set", *owner, *(f"{key}={value}" for key, value in values.items()))
+            real.done("config", "set", *options, *(f"{key}={value}" for key, value in values.items()))
             assert values.items() <= described(admin, "broker", "1").items()
         derived = await read(target, [*topics, "missing"], Role.STATUS)
         reported = await read(replace(target, configs_from_brokers=True), [*topics, "missing"], Role.COMMAND)
