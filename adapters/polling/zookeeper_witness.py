@@ -19,7 +19,7 @@ from ktui.adapters.client.connections.blocking.guard import (
     unanswered_brokers,
 )
 from ktui.adapters.client.connections.blocking.persistence import has_persistent_state
-from ktui.adapters.client.connections.blocking.policy import BlockingPolicy
+from ktui.adapters.client.connections.blocking.policy import BlockingPolicy, Role
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -130,7 +130,10 @@ class ZooKeeperWitnessPoller(Poller):
             return None
         if self.reports_no_quorum is not None and await self.reports_no_quorum():
             return False
-        if (self.is_route_lost() and not self.policy.is_overridden) or not self.policy.allows():
+        is_route_lost = self.is_route_lost() and not self.policy.is_overridden
+        if is_route_lost and self.policy.role in (Role.COMMAND, Role.WATCH):
+            return False  # The evidence of an outage takes the place of a broker's response.
+        if is_route_lost or not self.policy.allows():
             self._has_held_back = True
             return False if self.has_stopped is not None and await self.has_stopped() else None
         if not names:

@@ -130,15 +130,30 @@ async def test_guard_gets_registrations_from_a_broker_only_while_it_reads_from_z
     assert (fetch.call_count, listing.call_count) == (probes, 1)
 
 
-@pytest.mark.parametrize("role", [Role.COMMAND, Role.WATCH])
-async def test_no_broker_is_asked_if_the_failing_address_has_worked_before(role: Role) -> None:
-    polled, _ = state(Mode.ZOOKEEPER, zookeeper="z:2181")
+@pytest.mark.parametrize(
+    ("role", "is_frozen"),
+    [(Role.COMMAND, True), (Role.WATCH, True), (Role.STATUS, False), (Role.CONSOLE, False)],
+)
+async def test_no_broker_is_asked_if_the_failing_address_has_worked_before(
+    role: Role, is_frozen: bool
+) -> None:
+    polled, events = state(Mode.ZOOKEEPER, zookeeper="z:2181")
     pool = polled.pool = Mock()
-    poller = ZooKeeperWitnessPoller(polled, lambda: kraft([topic("orders", 1)]))
+
+    def snapshot() -> ClusterSnapshot:
+        return replace(
+            kraft([topic("orders", 1)]), mode=Mode.ZOOKEEPER, faults=SnapshotReducer().apply(events).faults
+        )
+
+    poller = ZooKeeperWitnessPoller(polled, snapshot)
     poller.policy.role = role
     poller.is_route_lost = lambda: True
+    events.append(SourceState(Stamp(SourceName.ZOOKEEPER, NOW), *NO_ZOOKEEPER, "refused", blocks=True))
 
-    assert await poller.is_zookeeper_working() is None
+    await poller.poll()
+
+    assert snapshot().is_metadata_frozen is is_frozen
+    assert snapshot().may_brokers_lack_zookeeper is not is_frozen
     assert pool.mock_calls == []
 
 
