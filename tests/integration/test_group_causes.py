@@ -121,7 +121,8 @@ def test_lag_diagnosis_names_the_right_cause_for_each_kind_of_unhealthy_consumer
         )
         by_cause = {one.cause: one for one in made}
         trouble = by_cause.pop(LagCause.BROKER_PROBLEM)
-        assert misdiagnoses(list(by_cause.values()), healed.bootstrap_servers) == []
+        wrong = misdiagnoses(list(by_cause.values()), healed.bootstrap_servers)
+        assert not wrong, "\n".join(wrong)
         lose_broker_3(healed, trouble)
         document = json.loads(Real.of(healed, tmp_path).done("group", "why", trouble.group, "--json"))
         assert [(one["cause"], one["topic"], one["partition"]) for one in document["causes"]] == [
