@@ -28,9 +28,9 @@ def test_problem_list_names_the_dead_controllers_while_the_quorum_is_lost(healed
         live.wait(is_fully_loaded)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)
         healed.inject_fault(FaultAction.KILL, "controller-102")
-        view = wait_for(live, lambda view: "controller-missing:102" in view.by_key, SOON_S)
-        assert view.worst is not None
-        assert view.worst.impact.may_fail == 0
+        # If 102 was the active controller, there is no leader until the others have elected one.
+        view = wait_for(live, lambda view: view.worst and view.worst.key == "controller-missing:102", SOON_S)
+        assert view.by_key["controller-missing:102"].impact.may_fail == 0
         healed.inject_fault(FaultAction.KILL, "controller-101")
         view = wait_for(live, lambda view: view.worst and len(view.worst.subject.controllers) == 2, SOON_S)
         assert [problem.key for problem in view.counted_problems] == ["no-controller"]

@@ -123,7 +123,7 @@ def test_measured_message_rates_match_the_actual_rates_of_steady_producers(
 async def _measured(
     cluster: Sandbox, seconds: float = SPAN_S
 ) -> tuple[ThroughputMeasurement, tuple[float, float]]:
-    """Measure as a command does, and also return the times of the first and last sample."""
+    """Measure as a command does, and also return when the measurement began and ended."""
     async with open_cluster(target(cluster.bootstrap_servers, zookeeper=cluster.zookeeper)) as opened:
         snapshot = await opened.snapshot()
         began = time.monotonic()
@@ -134,12 +134,16 @@ async def _measured(
 def _is_measured(
     found: ThroughputMeasurement, clocks: tuple[float, float], acknowledged: Mapping[str, Acknowledged]
 ) -> None:
+    """The two samples are at least `SPAN_S` apart, and can be anywhere in the rest of the call's duration."""
     assert not found.faults
+    began, ended = clocks
     for name, produced in acknowledged.items():
-        truth = produced.between(*clocks) / (clocks[1] - clocks[0])
+        least = produced.between(ended - SPAN_S, began + SPAN_S) * SPAN_S / (ended - began)
+        most = produced.between(began, ended)
         rate = found.topics[name]
         assert rate.messages_per_s is not None
-        assert is_close(rate.messages_per_s * SPAN_S, truth * SPAN_S), (name, rate, truth)
+        records = rate.messages_per_s * SPAN_S
+        assert is_close(records, min(max(records, least), most)), (name, rate, least, most)
         assert rate.bytes_per_s is not None
         assert 50 < rate.bytes_per_s / rate.messages_per_s < 400
 
