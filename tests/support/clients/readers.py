@@ -119,6 +119,7 @@ class Readers:
             "bootstrap.servers": self._servers, "group.id": group, "client.id": f"{group}-1",
             "auto.offset.reset": "earliest", "enable.auto.commit": False, "group.protocol": protocol,
             "isolation.level": "read_committed" if habit.reads_committed else "read_uncommitted", "log_level": 0,
+            "max.poll.interval.ms": _NEVER_MS,
             **({} if protocol == "consumer" else {"session.timeout.ms": 10_000}),
         }  # fmt: skip
         while not (self._is_over.is_set() or leaves.is_set()):

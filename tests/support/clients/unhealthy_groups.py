@@ -231,7 +231,7 @@ class UnhealthyGroups:
         """Create a group that is stuck at its first record and has never committed."""
         name = self.topic()
         self.join(kind, name, MemberBehaviour(stuck_at=(0, 0)))
-        wait_until(lambda: self._has_members(name), SERVER_PATIENCE_S, f"{name} has a member")
+        self._wait_for_state(name, ConsumerGroupState.STABLE)
         since = time.monotonic()
         wait_until(lambda: time.monotonic() - since > BEGINS_S, SERVER_PATIENCE_S, f"{name} has begun")
         self.fill(name, {0: 5})
@@ -254,10 +254,13 @@ class UnhealthyGroups:
         self.fill(name, {0: 1_900}, value=b"x" * 1_000)
         return ExpectedCause(name, LagCause.RECORDS_LOST, 0, 5, besides=frozenset({LagCause.NO_MEMBERS}))
 
-    def _has_members(self, name: str) -> bool:
-        # librdkafka can abort the process while it describes a group soon after a broker's restart.
-        listed = retry_transient(lambda: self._admin.list_consumer_groups().result(SERVER_PATIENCE_S))
-        return any(each.group_id == name and each.state is ConsumerGroupState.STABLE for each in listed.valid)
+    def _wait_for_state(self, name: str, state: ConsumerGroupState) -> None:
+        def has_state() -> bool:
+            # librdkafka can abort the process while it describes a group soon after a broker's restart.
+            listed = retry_transient(lambda: self._admin.list_consumer_groups().result(SERVER_PATIENCE_S))
+            return any(each.group_id == name and each.state is state for each in listed.valid)
+
+        wait_until(has_state, SERVER_PATIENCE_S, f"{name} is {state.name}")
 
     def read_and_leave(self, kind: Kind, name: str, counts: Mapping[int, int], records: int) -> None:
         """Consume and commit these records, and leave the group empty."""
@@ -270,6 +273,7 @@ class UnhealthyGroups:
             f"{name} has committed them",
         )
         leave()
+        self._wait_for_state(name, ConsumerGroupState.EMPTY)  # An aiokafka member leaves in the background.
 
 
 MAKERS: Final[Mapping[LagCause, Callable[[UnhealthyGroups, Kind], ExpectedCause]]] = {
