@@ -5,6 +5,7 @@ Problems that need customised brokers are in `test_cluster_problems_custom_broke
 
 from __future__ import annotations
 
+import json
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
@@ -237,7 +238,9 @@ def test_stopped_broker_is_reported_as_the_cause_of_a_pending_topic_deletion(
         watcher.real.ktui("topic", "delete", "doomed", "--confirm", "doomed")
         view = watcher.wait_for("a deletion waits", lambda view: "deletion-waits:doomed" in view.by_key)
         assert view.by_key["deletion-waits:doomed"].explained_by == "broker-missing:3"
-        assert watcher.listed()["deletion-waits:doomed"]["explained_by"] == "broker-missing:3"
+        status = watcher.status_document()
+        causes = {each["key"]: each["explained_by"] for each in status["wrong"]}
+        assert causes.get("deletion-waits:doomed") == "broker-missing:3", json.dumps(status)
         healed.inject_fault(FaultAction.RESTART, "broker-3")
         watcher.wait_for(
             "it is done",
