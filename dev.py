@@ -14,17 +14,16 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
-MIN_PYTHON = (3, 11)
+MIN_PYTHON = (3, 15)
 if sys.version_info < MIN_PYTHON:
     # Try each candidate first: a version manager's shim can exist without its Python.
     probe = f"import sys; sys.exit(sys.version_info < {MIN_PYTHON})"
-    minors = (14, 13, 12, 11, *range(15, 30))  # From 3.15, aiokafka has no wheels and needs a compiler.
-    for newer in filter(None, (shutil.which(f"python3.{minor}") for minor in minors)):
+    for newer in filter(None, (shutil.which(f"python3.{minor}") for minor in range(MIN_PYTHON[1], 30))):
         if subprocess.call([newer, "-c", probe], stderr=subprocess.DEVNULL) == 0:
             os.execv(newer, [newer, *sys.argv])
     this = ".".join(str(number) for number in sys.version_info[:2])
     sys.exit(
-        f"ktui requires Python 3.11 or newer, but this is {this} and the PATH has no newer one. Install one, "
+        f"ktui requires Python 3.15 or newer, but this is {this} and the PATH has no newer one. Install one, "
         "or run `python3 dev.py bundle` on another host to build an archive that needs no Python"
     )
 try:
@@ -425,7 +424,7 @@ def command_lock(arguments: list[str]) -> None:
             log_step("installing uv")
             run_captured([sys.executable, "-m", "venv", temporary], "creating an environment for uv")
             pip_install(Path(temporary) / "bin" / "python", ["uv"], "installing uv")
-        options = "--universal --python-version 3.11 --quiet --generate-hashes --no-config"
+        options = "--universal --python-version 3.15 --quiet --generate-hashes --no-config"
         common = [uv, "pip", "compile", "pyproject.toml", *options.split()]
         common += ["--custom-compile-command", "python3 dev.py lock"]
         # Kerberos is left out: its package is compiled, with headers that few machines have.
