@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.common.formats import format_throughput
 from ktui.frozen import frozen
@@ -40,10 +40,7 @@ LIMITS: Final = (PRODUCER, CONSUMER, REQUESTS, MUTATIONS, CONNECTIONS)
 BY_KEY: Final[Mapping[str, QuotaType]] = {limit.key: limit for limit in LIMITS}
 
 
-V = TypeVar("V")
-
-
-def sort_quota_values(limits: Mapping[str, V]) -> dict[str, V]:
+def sort_quota_values[V](limits: Mapping[str, V]) -> dict[str, V]:
     """Return quota values in display order, with unrecognized keys last."""
     keys = (*(key for key in BY_KEY if key in limits), *sorted(limits.keys() - BY_KEY.keys()))
     return {key: limits[key] for key in keys}

@@ -6,11 +6,11 @@ This follows `DefaultQuotaCallback` in Kafka's ClientQuotaManager. Each quota ty
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.acls.model import Quota, quote_if_padded
 
-Entity: TypeAlias = Mapping[str, str | None]
+type Entity = Mapping[str, str | None]
 """The names by entity type, as in `Quota.entity`. None means the default for that type."""
 USER: Final = "user"
 CLIENT: Final = "client-id"

@@ -28,7 +28,7 @@ def encrypt_private_key(pem: str, password: str) -> str:
     try:
         # The key is not used here, and validating an RSA key is slow.
         key = serialization.load_pem_private_key(pem.encode(), None, unsafe_skip_rsa_key_validation=True)
-    except (ValueError, TypeError, UnsupportedAlgorithm):
+    except ValueError, TypeError, UnsupportedAlgorithm:
         raise ValueError("the private key is corrupt or of an unsupported type") from None
     encryption = serialization.BestAvailableEncryption(password.encode())
     return key.private_bytes(

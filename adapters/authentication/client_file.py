@@ -73,5 +73,5 @@ def is_read_once(path: Path) -> bool:
     try:
         path = path.expanduser()
         return path.is_char_device() or (path.is_fifo() and not str(path).startswith(_DESCRIPTOR_PATHS))
-    except (OSError, RuntimeError):
+    except OSError, RuntimeError:
         return False

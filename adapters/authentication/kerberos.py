@@ -74,9 +74,7 @@ def retry_keytab_now(credentials: KerberosLogin) -> None:
         _tickets(credentials.keytab, credentials.principal).retry_now()
 
 
-def _gssapi_exchange(
-    credentials: KerberosLogin, host: str
-) -> Generator[tuple[bytes, bool], bytes | None, None]:
+def _gssapi_exchange(credentials: KerberosLogin, host: str) -> Generator[tuple[bytes, bool], bytes | None]:
     """Yield each client message of the GSSAPI handshake, and receive the broker's response to it."""
     try:
         import gssapi

@@ -36,7 +36,7 @@ def generate_msk_token(credentials: AwsLogin, host: str) -> FetchedToken:
             generated = MSKAuthTokenProvider.generate_auth_token_from_profile(region, credentials.profile)
         else:
             generated = MSKAuthTokenProvider.generate_auth_token(region)
-    except (AttributeError, ValueError):
+    except AttributeError, ValueError:
         # The signer raises these when it finds no credentials.
         raise TokenError(
             "cannot get a token from AWS: no credentials found in the standard AWS locations"

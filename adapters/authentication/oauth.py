@@ -56,5 +56,5 @@ def token_expiry(token: Secret) -> datetime | None:
     try:
         claims = json.loads(base64.urlsafe_b64decode(token.reveal().split(".")[1] + "=="))
         return datetime.fromtimestamp(claims["exp"], UTC)
-    except (LookupError, TypeError, ValueError, OverflowError, OSError, RecursionError):
+    except LookupError, TypeError, ValueError, OverflowError, OSError, RecursionError:
         return None

@@ -6,14 +6,11 @@ from collections.abc import Mapping
 from dataclasses import replace
 from enum import StrEnum
 from pathlib import Path
-from typing import TypeVar
 
 from ktui.adapters.authentication.config_providers import ConfigProviders, UnsupportedProviderError
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
 from ktui.adapters.common.text_files import read_pem_text
-
-E = TypeVar("E", bound=StrEnum)
 
 
 class PropertyValues:
@@ -61,7 +58,7 @@ class PropertyValues:
             raise self.error(key, f"must be true or false, not {value!r}")
         return value == "true"
 
-    def one_of(self, key: str, choices: type[E], default: E) -> E:
+    def one_of[E: StrEnum](self, key: str, choices: type[E], default: E) -> E:
         """Return a property as a member of `choices`, or `default` if it is not set. Raises ConfigError if it
         is invalid.
         """

@@ -79,7 +79,7 @@ def _is_generated_config(path: str) -> bool:
         status = os.lstat(path)
         is_trusted = stat.S_ISREG(status.st_mode) and status.st_uid in (0, os.geteuid())
         return is_trusted and is_server_config([*map(normalize_key, read_broker_properties(path))])
-    except (OSError, ConfigError):
+    except OSError, ConfigError:
         return False
 
 

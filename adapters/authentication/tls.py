@@ -115,7 +115,7 @@ def _create_memory_file() -> int | None:
         import ctypes
 
         descriptor: int = ctypes.CDLL(None).memfd_create(b"identity", _MFD_CLOEXEC)
-    except (ImportError, AttributeError, OSError):
+    except ImportError, AttributeError, OSError:
         return None
     return descriptor if descriptor >= 0 else None
 

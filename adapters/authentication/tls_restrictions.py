@@ -83,7 +83,7 @@ def _cipher_list(suites: Sequence[str]) -> str:
     ciphers = ":".join((*names, "!aNULL", "!eNULL"))
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).set_ciphers(ciphers)
-    except (ssl.SSLError, ValueError):
+    except ssl.SSLError, ValueError:
         return ""
     return ciphers
 
@@ -103,7 +103,7 @@ def _load_revocation_list(context: ssl.SSLContext, path: str, where: str) -> Non
     advice = "Use a PEM file that contains only revocation lists"
     try:
         context.load_verify_locations(cafile=Path(path).expanduser())
-    except (ssl.SSLError, ValueError, RuntimeError):
+    except ssl.SSLError, ValueError, RuntimeError:
         raise ConfigError(f"{where}: {path} has no revocation list. {advice}") from None
     except OSError as error:
         raise ConfigError(f"{where}: cannot read {path}: {error.strerror}") from None

@@ -122,7 +122,7 @@ def _request_token(client: HttpClient, credentials: OAuthLogin, endpoint: str) -
         body = json.loads(client.request("", form, headers=headers))
     except HttpError as error:
         raise _token_error(error, endpoint) from None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise TokenError(f"cannot get a token from {endpoint}: the response is not JSON") from None
     if not isinstance(body, dict):
         raise TokenError(f"cannot get a token from {endpoint}: the response is not a JSON object")
@@ -143,6 +143,6 @@ def _read_error_code(body: bytes) -> str | None:
     """Return the `error` field of a response (RFC 6749, 5.2). Free text is left out, as it may quote the secret."""
     try:
         code = json.loads(body)["error"]
-    except (ValueError, LookupError, TypeError, RecursionError):
+    except ValueError, LookupError, TypeError, RecursionError:
         return None
     return code if isinstance(code, str) and _ERROR_CODE.fullmatch(code) else None

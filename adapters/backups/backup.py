@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import field
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.backups.active_groups import active_group_notes
 from ktui.adapters.backups.download import Download, reject_masked
@@ -47,7 +47,6 @@ from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.records.reading.budget import BandwidthLimiter
 from ktui.frozen import frozen
 
-T = TypeVar("T")
 FAILOVER_TIMEOUTS: Final = 6
 """The number of request timeouts for which a backup or restore waits for a new leader."""
 _MAX_THROTTLE_S: Final = 600.0
@@ -212,7 +211,7 @@ async def _read_ranges(
         starts = await _offsets_at_time(reader, options.from_ms, ends)
     share = (sum(ends) - sum(starts)) / max(1, all_offsets)
     is_whole = not any(end.hides_records for end in stable.values())
-    return list(map(PartitionRange, starts, ends, watermarks)), share, is_whole
+    return list(map(PartitionRange, starts, ends, watermarks, strict=False)), share, is_whole
 
 
 async def _offsets_at_time(reader: PartitionReader, at_ms: int, ends: Sequence[int]) -> list[int]:
@@ -226,7 +225,7 @@ async def _offsets_at_time(reader: PartitionReader, at_ms: int, ends: Sequence[i
     return [offset_or_end(results[key], end) for key, end in zip(keys, ends, strict=True)]
 
 
-def _by_partition(results: Mapping[int, T | AdapterError]) -> list[T]:
+def _by_partition[T](results: Mapping[int, T | AdapterError]) -> list[T]:
     """Return the values in partition order, or raise the first error."""
     values = []
     for partition in sorted(results):

@@ -7,7 +7,7 @@ with a default can be added to a format. A change that an older reader must not 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Annotated, Final, TypeAlias
+from typing import Annotated, Final
 
 from msgspec import Meta, Struct, structs
 
@@ -23,9 +23,9 @@ TRAILER_END: Final = b'"}\n'
 """The bytes that follow the checksum."""
 NO_TIMESTAMP: Final = -1
 
-_Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**63 - 1)]
-_Timestamp: TypeAlias = Annotated[int, Meta(ge=-(2**63), le=2**63 - 1)]
-_ClockTime: TypeAlias = Annotated[int, Meta(ge=0, le=250 * 10**12)]
+type _Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
+type _Timestamp = Annotated[int, Meta(ge=-(2**63), le=2**63 - 1)]
+type _ClockTime = Annotated[int, Meta(ge=0, le=250 * 10**12)]
 """A time in ms that `datetime` can represent."""
 
 
@@ -35,7 +35,7 @@ class Binary(Struct, gc=False):
     base64: bytes
 
 
-Data: TypeAlias = str | Binary | None
+type Data = str | Binary | None
 
 
 class StoredRecord(Struct, gc=False):

@@ -17,7 +17,7 @@ def config_limit(configs: Mapping[str, str], key: str) -> int | None:
     """Return a numeric limit, or None if it is unlimited or unknown."""
     try:
         limit = int(configs[key])
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return None
     return limit if limit >= 0 else None
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import zip_longest
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
 from crc32c import crc32c
 from msgspec import DecodeError, json, structs
@@ -32,7 +32,7 @@ from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, has_schema_prefix
 from ktui.adapters.records.decoding.formats import read_scalar
 from ktui.frozen import frozen
 
-Progress: TypeAlias = Callable[[int, int], None]
+type Progress = Callable[[int, int], None]
 """A callback that receives the amount of work that is done, and the total."""
 _INVALID_JSON: Final = (DecodeError, UnicodeDecodeError, RecursionError)
 _RECORD_FRAMING_BYTES: Final = 10

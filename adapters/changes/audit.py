@@ -187,11 +187,11 @@ def _os_user_name() -> str:
         import pwd
 
         return pwd.getpwuid(os.getuid()).pw_name
-    except (ImportError, KeyError):
+    except ImportError, KeyError:
         pass
     try:
         return getpass.getuser()
-    except (KeyError, OSError):
+    except KeyError, OSError:
         return f"uid {os.getuid()}"
 
 

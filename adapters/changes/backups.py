@@ -64,7 +64,7 @@ async def back_up_by_name(
         raise topic_recreated_error(name, topic_id, topic)
     try:
         return await _back_up(admin, topic, options, progress)
-    except (GuardError, ConfigError):
+    except GuardError, ConfigError:
         raise
     except AdapterError as error:
         raise with_message(error, f"No backup was written: {error}") from error

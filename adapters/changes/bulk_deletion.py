@@ -4,17 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Mapping
-from typing import TypeVar
 
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.common.errors import AdapterError, GuardError, RequestError
 
-T = TypeVar("T")
 
-
-async def gather_deletions(deletions: Mapping[str, Awaitable[T]]) -> dict[str, T | AdapterError]:
+async def gather_deletions[T](deletions: Mapping[str, Awaitable[T]]) -> dict[str, T | AdapterError]:
     """Await all deletions, even if some fail, and return each result or error by name."""
     results: dict[str, T | AdapterError] = {}
     gathered = await asyncio.gather(*deletions.values(), return_exceptions=True)

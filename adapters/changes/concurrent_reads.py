@@ -3,24 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
-from typing import TypeVar
 
 from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, Unknown, best_effort
 from ktui.adapters.common.concurrency import gather_all
 
-_Item = TypeVar("_Item")
-_Result = TypeVar("_Result")
 
-
-async def best_effort_each(
-    request: Callable[[_Item], Awaitable[_Result]],
-    items: Iterable[_Item],
+async def best_effort_each[Item, Result](
+    request: Callable[[Item], Awaitable[Result]],
+    items: Iterable[Item],
     *,
     within_s: float = BEST_EFFORT_TIMEOUT_S,
-) -> list[_Result | Unknown]:
+) -> list[Result | Unknown]:
     """Send one best-effort request per item concurrently, and return the results in order."""
 
-    async def send(item: _Item) -> _Result | Unknown:
+    async def send(item: Item) -> Result | Unknown:
         # A task can be cancelled before it starts, so a request that was created earlier might never be awaited.
         return await best_effort(request(item), within_s=within_s)
 

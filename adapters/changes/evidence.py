@@ -8,19 +8,18 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from dataclasses import KW_ONLY
 from pathlib import Path
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
 from ktui.frozen import frozen
 
-T = TypeVar("T")
 ACCEPTED_MESSAGE: Final = "The server accepted the change, but does not report it yet."
 
 
 @frozen
-class Proof(Generic[T]):
+class Proof[T]:
     """An expected value (`expected`) and a function that reads the actual value from the server.
 
     A change counts as applied only when the two are equal. A healthy cluster is no proof, because it may have

@@ -672,7 +672,7 @@ def _stating_outcome(plan: ChangePlan) -> Iterator[None]:
     """Make each error of the block say that the change was not made, unless it states an outcome already."""
     try:
         yield
-    except (GuardError, RequestError, UnknownOutcomeError, ConfigError):
+    except GuardError, RequestError, UnknownOutcomeError, ConfigError:
         raise
     except AdapterError as error:
         not_done = plan.operation.not_done_text(plan.change)

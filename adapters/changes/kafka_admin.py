@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
@@ -54,7 +54,6 @@ if TYPE_CHECKING:
     from ktui.adapters.groups.model import GroupListing
     from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
-T = TypeVar("T")
 
 SERVER_TIMEOUT_FRACTION: Final = 0.6
 """The fraction of a request's timeout that the server may use, so that its response arrives before the client
@@ -144,7 +143,7 @@ class BrokerAdmin:
         """Describe the topic on several brokers concurrently, and return the result from each one that responds."""
         return await self._with_live_brokers(partial(self._describe_on, name))
 
-    async def _with_live_brokers(self, read: Callable[[Sequence[int], int | None], Awaitable[T]]) -> T:
+    async def _with_live_brokers[T](self, read: Callable[[Sequence[int], int | None], Awaitable[T]]) -> T:
         """Call `read` with the live brokers and the controller, if known.
 
         On a small, distant cluster, it starts with the last known brokers, and starts over if Metadata lists others.

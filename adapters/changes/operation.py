@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import field, replace
 from pathlib import Path
-from typing import Any, ClassVar, Generic, Protocol, TypeVar, cast
+from typing import Any, ClassVar, Protocol, cast
 
 from ktui.adapters.changes.admin import ClusterInfo
 from ktui.adapters.changes.audit import AuditLog
@@ -48,8 +48,6 @@ from ktui.adapters.parsing.fields import AnyField, Field, Values
 from ktui.adapters.polling.scope import CHANGE, LIVE, Scope
 from ktui.frozen import frozen
 
-C = TypeVar("C", bound=Change)
-T = TypeVar("T")
 ReportProgress = Callable[[ChangeProgress], None]
 
 
@@ -102,7 +100,7 @@ class ApplyContext:
         """Report that the server timed out before finishing the change, and return that message."""
         return self._report_lost("The server did not finish before the request timed out.")
 
-    async def await_response(self, sending: Awaitable[T]) -> tuple[T | None, str | None]:
+    async def await_response[T](self, sending: Awaitable[T]) -> tuple[T | None, str | None]:
         """Await a change request. Return `(response, None)`, or `(None, reason)` if the response was lost or
         timed out.
         """
@@ -114,7 +112,7 @@ class ApplyContext:
             return None, self._report_lost(str(error))
         return (None, self.report_timeout()) if _has_timed_out(response) else (response, None)
 
-    async def wait_for_proof(self, proof: Proof[T], *, backs_off: bool = False) -> bool:
+    async def wait_for_proof[T](self, proof: Proof[T], *, backs_off: bool = False) -> bool:
         """Poll until the server reports the expected value, and return False if the wait times out.
 
         A failed read counts as not matching. `backs_off` spares an HTTP server that has just failed to respond.
@@ -171,7 +169,7 @@ class ChangeFollower(Protocol):
         """Stop reporting the broker as missing."""
 
 
-class Operation(ABC, Generic[C]):
+class Operation[C: Change](ABC):
     """The base class for planning and applying one kind of change.
 
     Operations are stateless, and the registry holds one instance of each. An operation declares its subject,

@@ -6,13 +6,12 @@ from collections.abc import Awaitable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from enum import Enum
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.common.errors import AdapterError
 
 BEST_EFFORT_TIMEOUT_S: Final = 3.0
-T = TypeVar("T")
 
 
 class Unknown(Enum):
@@ -44,15 +43,15 @@ def optional_timeout_s(within_s: float = BEST_EFFORT_TIMEOUT_S) -> float:
     return max(within_s, _LEAST_TIMEOUT_S.get())
 
 
-async def best_effort(question: Awaitable[T], *, within_s: float = BEST_EFFORT_TIMEOUT_S) -> T | Unknown:
+async def best_effort[T](question: Awaitable[T], *, within_s: float = BEST_EFFORT_TIMEOUT_S) -> T | Unknown:
     """Await a request and return its result, or UNKNOWN if it fails or times out."""
     try:
         async with network_timeout(optional_timeout_s(within_s)):
             return await question
-    except (AdapterError, TimeoutError):
+    except AdapterError, TimeoutError:
         return UNKNOWN
 
 
-def unknown_to_none(value: T | Unknown) -> T | None:
+def unknown_to_none[T](value: T | Unknown) -> T | None:
     """Return None for UNKNOWN, and any other value unchanged."""
     return None if value is UNKNOWN else value

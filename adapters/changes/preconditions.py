@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
@@ -18,14 +18,13 @@ from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, 
 from ktui.adapters.common.request_errors import PreconditionError
 from ktui.frozen import frozen
 
-T = TypeVar("T")
-Read = Callable[[BrokerAdmin], Awaitable[T]]
+type Read[T] = Callable[[BrokerAdmin], Awaitable[T]]
 Findings = tuple[tuple[str, ...], tuple[GuardRefusal, ...]]
 """Warnings and refusals. Unlike an exception, they let the user see the rest of the plan."""
 
 
 @frozen
-class Precondition(Generic[T]):
+class Precondition[T]:
     """A fact, and the rule that it must meet. Both `read` and `check` may raise AdapterError to refuse the change."""
 
     name: str
@@ -73,7 +72,7 @@ def safeguard(name: str, read: Read[Findings], *, is_advisory: bool = False) -> 
     return Precondition(name, UNKNOWN, read, lambda findings: findings, is_advisory)
 
 
-def unchanged(name: str, seen: T, read: Read[T], not_done: str) -> Precondition[T]:
+def unchanged[T](name: str, seen: T, read: Read[T], not_done: str) -> Precondition[T]:
     """Require the value that the plan saw, because the change would overwrite any other."""
 
     def check(now: T) -> None:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
@@ -19,8 +19,6 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.backoff import Attempts, Backoff
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.frozen import frozen
-
-T = TypeVar("T")
 
 _BACKOFF_FACTOR: Final = 1.5
 _MAX_BACKOFF_INTERVALS: Final = 10
@@ -40,7 +38,7 @@ class WaitPolicy:
             wait_factor * self.wait_s, backoff.delay_s if backs_off else self.poll_s, ends_on_time=True
         )
 
-    async def poll_until(
+    async def poll_until[T](
         self, read: Callable[[], Awaitable[T]], is_over: Callable[[T], bool], *, backs_off: bool = False
     ) -> T:
         """Call `read` repeatedly until `is_over` accepts its result or the wait times out, and return the last

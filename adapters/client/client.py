@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Final, TypeAlias, TypeVar
+from typing import Final
 
 from ktui.adapters.client.confirmation.confirm import MAX_TOPICS, MetadataCheck, read_confirmed
 from ktui.adapters.client.confirmation.model import NO_SUCH_TOPIC as NO_SUCH_TOPIC
@@ -74,11 +74,9 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.steps import run_steps
 
-K = TypeVar("K")
-T = TypeVar("T")
-Send: TypeAlias = Callable[[Link], Awaitable[T]]
+type Send[T] = Callable[[Link], Awaitable[T]]
 """A function that sends a request over a link and returns the decoded response, like those in `requests/`."""
-SendToLeader: TypeAlias = Callable[
+type SendToLeader[T] = Callable[
     [Link, Mapping[str, Sequence[int]]], Awaitable[Mapping[TopicPartition, T | AdapterError]]
 ]
 """Like `Send`, but for the partitions that one broker leads, which are given as indexes by topic."""
@@ -189,7 +187,7 @@ class KafkaClient:
         ).run()
         return confirmation.view.metadata, confirmation
 
-    async def avoiding_stale_brokers(self, read: Callable[[], Awaitable[T]]) -> T:
+    async def avoiding_stale_brokers[T](self, read: Callable[[], Awaitable[T]]) -> T:
         """Run a read while the list of brokers is confirmed, and again if that exposes a stale broker."""
         return (await read_confirmed(self._pool, (), read, timeout_s=self._timeout_s))[0]
 
@@ -343,7 +341,7 @@ class KafkaClient:
         send = partial(replica_end_offsets, topic=topic, indexes=indexes)
         return await self.on_broker(ApiKey.LIST_OFFSETS, broker, send)
 
-    async def on_leaders(
+    async def on_leaders[T](
         self,
         api: ApiKey,
         partitions: Iterable[TopicPartition],
@@ -358,7 +356,7 @@ class KafkaClient:
         """
         return await self._on_leaders(lane_for(api), partitions, send, leaders, retry or self._retry)
 
-    async def _on_leaders(
+    async def _on_leaders[T](
         self,
         lane: Lane,
         partitions: Iterable[TopicPartition],
@@ -395,7 +393,7 @@ class KafkaClient:
         results = await request.run(wanted)
         return {partition: results[partition] for partition in wanted}
 
-    async def on_leader(
+    async def on_leader[T](
         self,
         api: ApiKey,
         partition: TopicPartition,
@@ -413,7 +411,7 @@ class KafkaClient:
         results = await self.on_leaders(api, [partition], send_one, leaders, retry=retry)
         return all_values(results)[partition]
 
-    async def on_coordinator(
+    async def on_coordinator[T](
         self,
         api: ApiKey,
         key: str,
@@ -444,7 +442,7 @@ class KafkaClient:
             attempt, COORDINATOR_MOVED, self._retry.within_s if within_s is None else within_s
         )
 
-    async def on_controller(self, send: Send[T], timeout_s: float) -> T:
+    async def on_controller[T](self, send: Send[T], timeout_s: float) -> T:
         """Send a request to the controller, and again while it moves, for up to `timeout_s`.
 
         KRaft brokers forward requests to the controller, so any broker will do. A server that looks like KRaft but
@@ -491,17 +489,17 @@ class KafkaClient:
         others = (address for address in pool.known().values() if str(address) != error.address)
         return any(pool.endpoint(address).was_reached for address in others)
 
-    async def on_any_broker(self, api: ApiKey, send: Send[T], *, is_large: bool = False) -> T:
+    async def on_any_broker[T](self, api: ApiKey, send: Send[T], *, is_large: bool = False) -> T:
         """Send a request to whichever broker responds. Set `is_large` if the response covers every topic."""
         return await send(self._any_link(lane_for(api, is_large=is_large)))
 
-    async def alongside_reads(self, api: ApiKey, send: Send[T]) -> T:
+    async def alongside_reads[T](self, api: ApiKey, send: Send[T]) -> T:
         """Send a change that is harmless to repeat to any broker, without waiting for pipelined reads to finish."""
         if self.pipelines_reads:
             return await send(self._any_link(Lane.FORWARD))
         return await self.on_any_broker(api, send)
 
-    async def on_broker(
+    async def on_broker[T](
         self, api: ApiKey, broker: int | Address, send: Send[T], *, is_large: bool = False
     ) -> T:
         """Send a request to one node. ListGroups is repeated while the broker is still loading its groups."""
@@ -555,7 +553,7 @@ def _keys(partitions: Mapping[str, Sequence[int]]) -> list[TopicPartition]:
     return [(topic, index) for topic, indexes in partitions.items() for index in indexes]
 
 
-def all_values(results: Mapping[K, T | AdapterError]) -> dict[K, T]:
+def all_values[K, T](results: Mapping[K, T | AdapterError]) -> dict[K, T]:
     """Return the value of each partition or topic, or raise the first error."""
     for result in results.values():
         if isinstance(result, AdapterError):
@@ -563,12 +561,12 @@ def all_values(results: Mapping[K, T | AdapterError]) -> dict[K, T]:
     return known_values(results)
 
 
-def known_values(results: Mapping[K, T | AdapterError]) -> dict[K, T]:
+def known_values[K, T](results: Mapping[K, T | AdapterError]) -> dict[K, T]:
     """Return the values, without the partitions or topics that failed."""
     return {key: result for key, result in results.items() if not isinstance(result, AdapterError)}
 
 
-async def before_change(read: Awaitable[T]) -> T:
+async def before_change[T](read: Awaitable[T]) -> T:
     """Await a read that precedes a change. A lost response raises NoResponseError, because no change was sent."""
     try:
         return await read
@@ -576,7 +574,7 @@ async def before_change(read: Awaitable[T]) -> T:
         raise NoResponseError(str(error)) from None
 
 
-async def _retry(
+async def _retry[T](
     attempt: Callable[[int], Awaitable[T]], moved: frozenset[int], within_s: float, *, reconnects: bool = True
 ) -> T:
     """Repeat a request while it is rejected with one of the `moved` codes or, with `reconnects`, cannot be sent."""

@@ -6,7 +6,6 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.retries import RetryPolicy, pause_s
@@ -14,8 +13,6 @@ from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER, Column, column
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
-
-T = TypeVar("T")
 
 
 class LeaderMap:
@@ -108,7 +105,7 @@ def _permanent_topic_error(message: str) -> RequestError:
 
 
 @dataclass
-class LeaderRequest(Generic[T]):
+class LeaderRequest[T]:
     """One request for many partitions. Each leader's share is sent and retried independently of the others."""
 
     leaders: LeaderMap

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from functools import partial
 from itertools import count
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder, ProducerId
 from ktui.adapters.client.client import KafkaClient, Send, before_change
@@ -40,7 +40,6 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 
-T = TypeVar("T")
 TRANSACTION_TIMEOUT: Final = timedelta(seconds=30)
 """How long an open transaction blocks read_committed consumers if ktui is killed."""
 _ACKS_SHARE: Final = 0.8
@@ -199,7 +198,7 @@ class Producer:
             return await before_change(
                 self._retry(partial(self._client.alongside_reads, ApiKey.INIT_PRODUCER_ID, send))
             )
-        except (AuthorizationError, NotSupportedError):
+        except AuthorizationError, NotSupportedError:
             return NO_PRODUCER_ID  # Before Kafka 2.8, a producer ID requires IdempotentWrite on the cluster.
         except DeniedByPolicyError:
             return NO_PRODUCER_ID
@@ -320,7 +319,7 @@ class Producer:
                 if isinstance(topic, TopicDescription) or not topic.is_retriable:
                     self._leaders.update(name, topic)
 
-    async def _on_coordinator(self, api: ApiKey, request: Callable[..., Awaitable[T]]) -> T:
+    async def _on_coordinator[T](self, api: ApiKey, request: Callable[..., Awaitable[T]]) -> T:
         """Send a request to the transaction coordinator once. `request` takes a link and the transactional ID."""
         send: Send[T] = partial(request, transactional_id=self.transactional_id)
         if self._coordinator is None:
@@ -360,7 +359,7 @@ class Producer:
                     error.is_retriable = False
         return error
 
-    async def _retry(self, request: Callable[[], Awaitable[T]]) -> T:
+    async def _retry[T](self, request: Callable[[], Awaitable[T]]) -> T:
         """Repeat a request while it fails with a temporary error. All coordinator requests are safe to repeat."""
         attempts = Attempts(self._retry_s, pause_s)
         while True:

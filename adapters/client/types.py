@@ -6,16 +6,16 @@ from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import field
 from enum import IntEnum
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from ktui.adapters.client.doubt import Doubt
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError
 from ktui.frozen import frozen
 
-TopicPartition: TypeAlias = tuple[str, int]
+type TopicPartition = tuple[str, int]
 """A topic name and a partition index. It is a plain tuple because hot paths build 200,000 of them at a time."""
-Timestamps: TypeAlias = int | Mapping[str, int | Mapping[int, int]]
+type Timestamps = int | Mapping[str, int | Mapping[int, int]]
 """The timestamp of a ListOffsets request: one for all partitions, one for each topic, or one for each partition."""
 
 

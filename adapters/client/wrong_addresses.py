@@ -57,7 +57,7 @@ async def check_address(pool: LinkPool, broker: int, timeout_s: float = _QUICK_T
         return None
     try:
         reached = await find_reached_broker(pool, broker, address, pool.known(), timeout_s)
-    except (ConnectError, NoResponseError):
+    except ConnectError, NoResponseError:
         raise
     except AdapterError:
         return None

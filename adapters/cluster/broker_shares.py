@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TypeAlias
 
 from ktui.adapters.cluster.partitions import Column, changed_row_columns, column, joined_columns
 from ktui.adapters.cluster.replica_sets import lookup_replicas, preferred_leader_id
@@ -25,7 +24,7 @@ class BrokerShare:
         )
 
 
-Shares: TypeAlias = Mapping[int, BrokerShare]
+type Shares = Mapping[int, BrokerShare]
 """The counts by broker ID, for every broker that is a leader, a replica or an in-sync replica."""
 EMPTY_SHARE = BrokerShare()
 

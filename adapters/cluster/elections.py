@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TypeAlias
 
 from ktui.frozen import frozen
 
@@ -29,5 +28,5 @@ class UncleanElection:
     """False if the new leader may have rejoined the ISR unnoticed, or is the last leader returning from a crash."""
 
 
-CandidatesByTopic: TypeAlias = Mapping[str, Mapping[int, LeaderCandidates]]
-UncleanByTopic: TypeAlias = Mapping[str, Mapping[int, UncleanElection]]
+type CandidatesByTopic = Mapping[str, Mapping[int, LeaderCandidates]]
+type UncleanByTopic = Mapping[str, Mapping[int, UncleanElection]]

@@ -9,7 +9,6 @@ from enum import StrEnum
 from functools import lru_cache
 from itertools import accumulate, compress, islice, repeat
 from operator import attrgetter
-from typing import TypeAlias
 
 from ktui.adapters.cluster.partitions import (
     NO_LEADER,
@@ -136,7 +135,7 @@ def _classify_by_isr(
     return PartitionClass.AT_MIN_ISR if in_sync == effective else PartitionClass.UNDER_REPLICATED
 
 
-PartitionHealthKey: TypeAlias = tuple[int, int, int]
+type PartitionHealthKey = tuple[int, int, int]
 """The values that determine a partition's class: its leader, and the interned numbers of its replicas and ISR."""
 
 

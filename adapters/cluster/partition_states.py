@@ -169,7 +169,9 @@ def under_replicated_flags(topic: Topic) -> list[int]:
     if not topic.health.under_replicated:
         return [0] * topic.partition_count
     table = table_to_classify(topic)
-    return list(map(int, map(is_isr_short, column(table, Column.REPLICAS), column(table, Column.ISR))))
+    return list(
+        map(int, map(is_isr_short, column(table, Column.REPLICAS), column(table, Column.ISR), strict=False))
+    )
 
 
 class Unjudged(NamedTuple):

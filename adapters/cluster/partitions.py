@@ -12,7 +12,7 @@ from enum import IntEnum
 from functools import lru_cache
 from itertools import chain, compress
 from operator import lt
-from typing import Final, NamedTuple, TypeAlias, get_args
+from typing import Final, NamedTuple, get_args
 
 from ktui.adapters.cluster.replica_sets import (
     EMPTY_REPLICA_SET,
@@ -164,13 +164,13 @@ _group_by_leader_cached = lru_cache(maxsize=1024)(_group_by_leader)
 """A cached variant for small topics, which often have identical leader columns."""
 
 
-ChangedRow: TypeAlias = tuple[int, int, int, int, int, int, int, int]
+type ChangedRow = tuple[int, int, int, int, int, int, int, int]
 """A changed partition: its index, old leader, epoch and ISR number, new leader, epoch and ISR number, and
 replicas number.
 
 The replicas are unchanged.
 """
-_ROW_WIDTH: Final = len(get_args(ChangedRow))
+_ROW_WIDTH: Final = len(get_args(ChangedRow.__value__))
 _ROW: Final = struct.Struct(f"={_ROW_WIDTH}i")
 ROW_BYTES: Final = _ROW.size
 
@@ -218,7 +218,7 @@ def changed_rows_batch(pairs: Sequence[tuple[bytes, bytes]]) -> list[bytes | Non
     leader_now, epoch_now, replicas_now, isr_now = (
         joined_columns(now, column_id) for column_id in _DIFFED_COLUMNS
     )
-    if replicas.obj != replicas_now.obj or any(map(lt, epoch_now, epoch)):
+    if replicas.obj != replicas_now.obj or any(map(lt, epoch_now, epoch, strict=False)):
         return [None] * len(pairs)
     marks = difference_mask(len(leader), (leader, leader_now), (isr, isr_now))
     positions = list(compress(range(len(marks)), marks))

@@ -7,12 +7,11 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Iterable
-from typing import TypeAlias
 
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.partitions import Column, Partition, column, raw_column, with_leaders_and_isr
 
-AddingReplicas: TypeAlias = tuple[tuple[int, tuple[int, ...]], ...]
+type AddingReplicas = tuple[tuple[int, tuple[int, ...]], ...]
 """The index of each partition that is being reassigned, with the brokers that it is adding, sorted by index."""
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TypeAlias
 
 from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
 from ktui.adapters.cluster.events import (
@@ -19,7 +18,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode, Quoru
 from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
 
-TopicChangesBySource: TypeAlias = Mapping[SourceName, tuple[TopicMap, Sequence[TopicDiff]]]
+type TopicChangesBySource = Mapping[SourceName, tuple[TopicMap, Sequence[TopicDiff]]]
 """For each source, all topics before an event, and the topics that the event changed."""
 
 

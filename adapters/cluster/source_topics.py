@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from types import MappingProxyType
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.broker_shares import update_broker_shares
 from ktui.adapters.cluster.events import (
@@ -31,8 +31,6 @@ from ktui.adapters.cluster.reassigning import AddingReplicas
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings, table_to_count
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.frozen import mutable
-
-T = TypeVar("T")
 
 _NONE_ADDING: Final[Mapping[str, AddingReplicas]] = MappingProxyType({})
 _BATCH_PARTITIONS: Final = 5_000
@@ -170,7 +168,7 @@ class SourceTopics:
             moving, lambda topic, indexes: _with_moving(topic, indexes, adding.get(topic.name, ()))
         )
 
-    def _update_attributes(
+    def _update_attributes[T](
         self, values: Mapping[str, T], transform: Callable[[Topic, T], Topic]
     ) -> list[TopicDiff]:
         """Apply a value to each named topic without changing its partitions, and return the changes."""

@@ -496,7 +496,7 @@ def changed_topics(before: TopicMap, after: TopicMap) -> Iterator[tuple[Topic | 
         for old_chunk, new_chunk in zip(removed, added, strict=True):
             yield from compress(
                 zip(old_chunk.topics, new_chunk.topics, strict=True),
-                map(is_not, old_chunk.topics, new_chunk.topics),
+                map(is_not, old_chunk.topics, new_chunk.topics, strict=False),
             )
         return
     unmatched = {topic.name: topic for chunk in removed for topic in chunk.topics}

@@ -9,14 +9,12 @@ from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from itertools import islice
 from operator import itemgetter
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
-T = TypeVar("T")
-H = TypeVar("H", bound=Hashable)
 PRINTABLE_ASCII: Final = bytes(range(0x20, 0x7F))
 
 
-def map_distinct(convert: Callable[[H], T], column: Sequence[H]) -> list[T]:
+def map_distinct[H: Hashable, T](convert: Callable[[H], T], column: Sequence[H]) -> list[T]:
     """Convert each cell, with one call for each distinct value."""
     converted = {cell: convert(cell) for cell in set(column)}
     if len(converted) == 1:
@@ -24,7 +22,7 @@ def map_distinct(convert: Callable[[H], T], column: Sequence[H]) -> list[T]:
     return list(map(converted.__getitem__, column))
 
 
-def pick(column: Sequence[T], indexes: Sequence[int]) -> Sequence[T]:
+def pick[T](column: Sequence[T], indexes: Sequence[int]) -> Sequence[T]:
     """Return the cells at these indexes."""
     if isinstance(indexes, range):
         return (
@@ -33,7 +31,7 @@ def pick(column: Sequence[T], indexes: Sequence[int]) -> Sequence[T]:
     return itemgetter(*indexes)(column) if len(indexes) > 1 else [column[index] for index in indexes]
 
 
-def group_indexes(labels: Sequence[H], indexes: Sequence[int]) -> dict[H, Sequence[int]]:
+def group_indexes[H: Hashable](labels: Sequence[H], indexes: Sequence[int]) -> dict[H, Sequence[int]]:
     """Split the indexes by their labels, which are in the same order."""
     if labels and labels.count(labels[0]) == len(labels):
         return {labels[0]: indexes}
@@ -43,7 +41,7 @@ def group_indexes(labels: Sequence[H], indexes: Sequence[int]) -> dict[H, Sequen
     return dict(groups)
 
 
-def scatter(parts: Sequence[tuple[Sequence[int], Sequence[T]]]) -> Sequence[T]:
+def scatter[T](parts: Sequence[tuple[Sequence[int], Sequence[T]]]) -> Sequence[T]:
     """Return one column from parts that each have ascending indexes, and the cells at those indexes."""
     if len(parts) == 1:
         return parts[0][1]

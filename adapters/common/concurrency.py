@@ -6,13 +6,10 @@ import asyncio
 from collections.abc import Awaitable, Iterable, Iterator
 from contextlib import contextmanager
 from itertools import islice
-from typing import Any, TypeVar
-
-T = TypeVar("T")
-U = TypeVar("U")
+from typing import Any
 
 
-async def gather_all(work: Iterable[Awaitable[T]]) -> list[T]:
+async def gather_all[T](work: Iterable[Awaitable[T]]) -> list[T]:
     """Return the results in order. Unlike `asyncio.gather`, cancel the rest when one fails."""
     tasks = [asyncio.ensure_future(each) for each in work]
     try:
@@ -22,7 +19,7 @@ async def gather_all(work: Iterable[Awaitable[T]]) -> list[T]:
             task.cancel()
 
 
-async def gather_in_batches(work: Iterable[Awaitable[T]], size: int) -> list[T]:
+async def gather_in_batches[T](work: Iterable[Awaitable[T]], size: int) -> list[T]:
     """Return the results in order, running at most `size` at a time. Pass a generator, which is consumed lazily.
 
     A batch always finishes, so the error that is raised is that of the first item that fails.
@@ -37,14 +34,14 @@ async def gather_in_batches(work: Iterable[Awaitable[T]], size: int) -> list[T]:
     return results
 
 
-async def gather_pair(first: Awaitable[T], second: Awaitable[U]) -> tuple[T, U]:
+async def gather_pair[T, U](first: Awaitable[T], second: Awaitable[U]) -> tuple[T, U]:
     """Return both results, as `gather_all` does."""
     results: list[Any] = await gather_all((first, second))
     return results[0], results[1]
 
 
 @contextmanager
-def in_background(work: Awaitable[T]) -> Iterator[asyncio.Future[T]]:
+def in_background[T](work: Awaitable[T]) -> Iterator[asyncio.Future[T]]:
     """Start work whose result the block may need. At its end, the work is cancelled, and an error is ignored."""
     task = asyncio.ensure_future(work)
     task.add_done_callback(lambda done: done.cancelled() or done.exception())
@@ -54,7 +51,7 @@ def in_background(work: Awaitable[T]) -> Iterator[asyncio.Future[T]]:
         task.cancel()
 
 
-async def shielded(future: asyncio.Future[T]) -> T:
+async def shielded[T](future: asyncio.Future[T]) -> T:
     """Return the future's result. If the caller is cancelled, the future continues, and its error is ignored.
 
     In Python 3.14, `asyncio.shield` reports that error as unhandled, even if it is only a closed connection.

@@ -6,12 +6,9 @@ import asyncio
 import contextlib
 import threading
 from collections.abc import Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-def start(work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
+def start[T](work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
     """Run `work` on a new daemon thread, and return a future whose result is its return value or its exception.
 
     The default executor is avoided because its threads are joined at exit, and an unresponsive DNS server would

@@ -125,7 +125,7 @@ def values_hidden_by(masked: DecodedText, reading: DecodedText) -> list[str] | N
         content = parse_json_last_wins(reading.text)
         shown = MASK if masked.text == MASK else parse_json_last_wins(masked.text)
         return [text.casefold() for text in _hidden_leaves(content, shown) if text]
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
 
@@ -185,7 +185,7 @@ def _mask_fields(reading: DecodedText, paths: Sequence[Sequence[PathStep]]) -> D
         for path in paths:
             is_changed |= _mask_document(content, path)
         text = dump_exact_json(content) if is_changed else reading.text
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return _mask_whole(reading)
     shows_bytes = not is_changed and not reading.compression and reading.form not in _LOSSY_FORMS
     return replace(reading, text=text, is_masked=is_changed, shows_bytes=shows_bytes, underlying=None)
@@ -215,7 +215,7 @@ def _mask_like(reading: DecodedText, other: DecodedText) -> DecodedText:
         text = dump_exact_json(
             _copy_masks(parse_json_last_wins(reading.text), parse_json_last_wins(other.text))
         )
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return _mask_whole(reading)
     return replace(reading, text=text, is_masked=True, shows_bytes=False)
 
@@ -224,7 +224,7 @@ def _copy_masks(content: object, other: object) -> object:
     if isinstance(content, dict) and isinstance(other, dict):
         return {name: _copy_masks(value, other.get(name)) for name, value in content.items()}
     if isinstance(content, list) and isinstance(other, list):
-        return list(map(_copy_masks, content, other))
+        return list(map(_copy_masks, content, other, strict=False))
     return MASK if content != other and MASK in str(other) else content
 
 

@@ -9,9 +9,7 @@ Most commands load this module, so it imports its libraries on first use.
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Final, Generic, TypeVar, cast
-
-T = TypeVar("T")
+from typing import Final, cast
 
 MALFORMED: Final = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
 """What parsing raises for damaged JSON, or for JSON of the wrong shape."""
@@ -43,7 +41,7 @@ def write_private(path: Path, data: bytes, *, sync: bool = False) -> None:
     write_atomically(path, data, mode=0o600, sync=sync)
 
 
-class StateFile(Generic[T]):
+class StateFile[T]:
     """A JSON file of one type, such as a `msgspec.Struct`, that ktui can work without.
 
     With the type `object`, the caller checks the content, and msgspec is not imported.
@@ -89,7 +87,7 @@ class StateFile(Generic[T]):
         logging.getLogger(__name__).warning("cannot %s %s: %s", verb, self.path, error)
 
 
-def convert_document(document: object, shape: type[T]) -> T:
+def convert_document[T](document: object, shape: type[T]) -> T:
     """Check parsed JSON against a type and convert it. Raises ValueError."""
     import msgspec
 

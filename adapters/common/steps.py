@@ -8,11 +8,9 @@ from heapq import merge
 from itertools import islice
 from math import inf
 from time import monotonic, perf_counter
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
-T = TypeVar("T")
-
-Steps = Generator[None, None, T]
+type Steps[T] = Generator[None, None, T]
 """A generator that does a few milliseconds of work per `next()` and returns its result at the end."""
 
 STEP_S: Final = 0.003
@@ -34,7 +32,7 @@ class StepTimer:
         self._deadline = perf_counter() + STEP_S
 
 
-async def run_steps(steps: Steps[T]) -> T:
+async def run_steps[T](steps: Steps[T]) -> T:
     """Run a `Steps` generator to completion, yielding to the event loop between steps, and return its result."""
     while True:
         try:
@@ -45,7 +43,7 @@ async def run_steps(steps: Steps[T]) -> T:
         await asyncio.sleep(0)
 
 
-def coalesce_steps(steps: Steps[T]) -> Steps[T]:
+def coalesce_steps[T](steps: Steps[T]) -> Steps[T]:
     """Combine very short steps into steps of full length. The first step still yields immediately.
 
     The event loop briefly releases the GIL between steps. A waiting thread rarely gets it then, but starts its
@@ -63,7 +61,7 @@ def coalesce_steps(steps: Steps[T]) -> Steps[T]:
             deadline = monotonic() + STEP_S
 
 
-def run_steps_sync(steps: Steps[T]) -> T:
+def run_steps_sync[T](steps: Steps[T]) -> T:
     """Run a `Steps` generator to completion without yielding to the event loop, and return its result."""
     while True:
         try:
@@ -76,14 +74,14 @@ def run_steps_sync(steps: Steps[T]) -> T:
 ITEMS_PER_STEP: Final = 2_000
 
 
-def step_chunks(items: Iterable[T]) -> Iterator[list[T]]:
+def step_chunks[T](items: Iterable[T]) -> Iterator[list[T]]:
     """Yield the items in lists that are small enough to process in one step, if the work per item is light."""
     iterator = iter(items)
     while chunk := list(islice(iterator, ITEMS_PER_STEP)):
         yield chunk
 
 
-def sorted_in_steps(
+def sorted_in_steps[T](
     items: Sequence[T], key: Callable[[T], Any], *, is_reversed: bool = False
 ) -> Steps[list[T]]:
     """Sort like `sorted`, but incrementally: sort short runs, then merge them."""

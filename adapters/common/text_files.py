@@ -56,7 +56,7 @@ def read_bytes(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
                 data = _pipe_contents[file] = data or _pipe_contents.get(file, b"")
     except OSError as error:
         raise ConfigError(f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
-    except (ValueError, RuntimeError):
+    except ValueError, RuntimeError:
         raise ConfigError(f"{str(path)!r} is not a valid file name") from None
     if len(data) > largest:
         raise ConfigError(f"{path} exceeds the size limit of {format_limit(largest)}")

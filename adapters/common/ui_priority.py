@@ -10,11 +10,9 @@ import asyncio
 import time
 from collections.abc import Iterable, Iterator
 from selectors import DefaultSelector, SelectorKey
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.common.idle_ui import UI_OF_LOOP
-
-T = TypeVar("T")
 
 POLL_INTERVAL_S: Final = 0.001
 MAX_PAUSE_S: Final = 0.01
@@ -46,7 +44,7 @@ class ScreenPriority:
                 return
             time.sleep(POLL_INTERVAL_S)
 
-    def iterate(self, items: Iterable[T]) -> Iterator[T]:
+    def iterate[T](self, items: Iterable[T]) -> Iterator[T]:
         """Yield the items, pausing before each one while the UI is busy."""
         for item in items:
             if self.is_taken:

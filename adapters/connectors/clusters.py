@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Coroutine, Sequence
 from functools import partial
 from itertools import chain
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, RequestError
@@ -18,7 +18,6 @@ from ktui.frozen import frozen
 
 STRAGGLER_TIMEOUT_S: Final = 3.0
 """The time to wait for the remaining workers after the first one has responded."""
-T = TypeVar("T")
 
 
 @frozen
@@ -147,7 +146,7 @@ def _format_url_choices(workers: Sequence[ConnectWorker]) -> str:
     return " or ".join(worker.url for worker in workers)
 
 
-async def _query_workers(
+async def _query_workers[T](
     workers: Sequence[ConnectWorker], request: Callable[[ConnectWorker], Coroutine[Any, Any, T]]
 ) -> list[tuple[ConnectWorker, T | AdapterError]]:
     """Send a request to all workers concurrently and return each one's result or error.

@@ -161,7 +161,7 @@ async def _find_unreadable_record(
 def _is_invalid_json(data: bytes) -> bool:
     try:
         json.loads(data)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return True
     return False
 
@@ -170,7 +170,7 @@ def _lacks_schema_envelope(data: bytes) -> bool:
     """Return whether the data is not a JSON object with exactly the fields `schema` and `payload`."""
     try:
         document = json.loads(data)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return True
     return not isinstance(document, dict) or document.keys() != {"schema", "payload"}
 

@@ -74,7 +74,7 @@ def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
     document = read_json(path)
     try:
         found = offsets_from_json(document)
-    except (LookupError, TypeError, AttributeError):
+    except LookupError, TypeError, AttributeError:
         found = ()
     if not found:
         raise ConfigError(

@@ -164,6 +164,6 @@ def _error_detail(body: bytes) -> str:
         message = (
             " ".join(str(json.loads(body)["message"]).split()).partition(_CLASS_LIST_MARKER)[0].rstrip(".")
         )
-    except (ValueError, LookupError, TypeError, RecursionError):
+    except ValueError, LookupError, TypeError, RecursionError:
         message = ""
     return f": {message}." if message else "."

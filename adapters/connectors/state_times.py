@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from ktui.adapters.connectors.model import Connector
 
-InstanceId: TypeAlias = tuple[str, int | None]
+type InstanceId = tuple[str, int | None]
 """A connector name and a task ID, or None for the connector instance itself."""
 
 

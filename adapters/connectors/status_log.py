@@ -163,5 +163,5 @@ def _matches_status(value: bytes | None, wanted: _ExpectedStatus) -> bool:
     try:
         status = json.loads(value or b"")
         return (status["state"], status["worker_id"]) == (wanted.state, wanted.worker)
-    except (ValueError, LookupError, TypeError, RecursionError):
+    except ValueError, LookupError, TypeError, RecursionError:
         return False

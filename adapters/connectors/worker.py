@@ -11,7 +11,7 @@ import re
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 from urllib.parse import quote
 
 from ktui.adapters.authentication.security import CONNECT_HOST_CHECK, TlsSettings
@@ -72,7 +72,6 @@ _MIN_VERSIONS: Final = {
 """The first Kafka Connect release that supports each endpoint."""
 _REBALANCE_TIMEOUT_S: Final = 2.0
 _RETRY_INTERVAL_S: Final = 0.1
-T = TypeVar("T")
 
 
 class _CacheEntry(NamedTuple):
@@ -219,7 +218,7 @@ class ConnectWorker:
         body = Secret(json.dumps({"name": name, **extras, "config": _reveal_values(values)}))
         await self._run_in_thread(partial(self._request_with_retry, "POST", "/connectors", body))
 
-    async def _run_in_thread(self, work: Callable[[], T]) -> T:
+    async def _run_in_thread[T](self, work: Callable[[], T]) -> T:
         """Run a blocking request in its own thread. Raises `ConnectionLostError` if it exceeds the timeout."""
         future = start(work, f"ask {self.url}")
         await asyncio.wait([future], timeout=self._timeout_s)
@@ -380,11 +379,11 @@ class ConnectWorker:
         response = self._rest.request("GET", "/connector-plugins")
         return self._parse_response(lambda: tuple(sorted({str(plugin["class"]) for plugin in response})))
 
-    def _parse_response(self, parse: Callable[[], T]) -> T:
+    def _parse_response[T](self, parse: Callable[[], T]) -> T:
         """Call a response parser, and raise ProtocolError if the response has an unexpected shape."""
         try:
             return parse()
-        except (LookupError, TypeError, ValueError, AttributeError):
+        except LookupError, TypeError, ValueError, AttributeError:
             raise ProtocolError(f"{self.url} does not look like a Connect worker.") from None
 
     def _password_settings(self, class_name: str) -> frozenset[str] | None:
@@ -401,7 +400,7 @@ class ConnectWorker:
                 if error.code != NOT_FOUND:
                     return None
                 names = frozenset()  # The worker is older than 3.2, or no longer has the class.
-            except (NoResponseError, ProtocolError, LookupError, TypeError):
+            except NoResponseError, ProtocolError, LookupError, TypeError:
                 return None
             self._declared[class_name] = names
         return self._declared[class_name]
@@ -461,7 +460,7 @@ class ConnectRestClient:
             raise worker_http_error(self.url, error, is_change=is_change, sent_config=sent_config) from None
         try:
             return json.loads(body) if body else None
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise ProtocolError(
                 f"{self.url} does not look like a Connect worker: the response is not JSON."
             ) from None

@@ -122,7 +122,7 @@ def read_journal(path: Path) -> JournalState:
     for number, line in enumerate(lines, 1):
         try:
             _apply_entry(sent, json.loads(line))
-        except (ValueError, TypeError, KeyError):
+        except ValueError, TypeError, KeyError:
             raise ConfigError(
                 f"Cannot read the send-back journal {path}: line {number} is damaged. "
                 "Repair that line or delete the file. Without the file, ktui sends every dead letter again."
@@ -172,7 +172,7 @@ async def check_batch_outcome(brokers: TopicAccess, batch: JournalBatch) -> Batc
     _, partition, offset, producer_id = batch.written
     try:
         fetched = await TopicLog(brokers, topic).reader.fetch(partition, offset, 1)
-    except (AuthorizationError, OffsetOutOfRangeError):
+    except AuthorizationError, OffsetOutOfRangeError:
         return BatchOutcome.UNKNOWN
     if fetched.header.last_stable <= offset:
         return BatchOutcome.OPEN

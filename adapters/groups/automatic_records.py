@@ -8,7 +8,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from math import inf
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.gate.gate import RequestGate
@@ -20,8 +20,6 @@ from ktui.adapters.common.steps import Steps, run_steps, step_chunks
 from ktui.adapters.groups.batch_times import BatchTimesCache
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.record_search import POSTPONED, FirstRecord, FirstRecords, RecordSearch
-
-T = TypeVar("T")
 
 ROUND_S: Final = 30.0
 ROUND_BYTES: Final = 12_000_000
@@ -112,7 +110,7 @@ class AutomaticRecords:
         return await local_start_offsets(self._client, by_name, partitions)
 
 
-def _shuffled(items: Iterable[T]) -> Iterator[T]:
+def _shuffled[T](items: Iterable[T]) -> Iterator[T]:
     """Yield the items in random order. Unlike `random.shuffle`, this does no work for those not yet taken."""
     left = list(items)
     while left:

@@ -13,7 +13,7 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, 
 from contextlib import nullcontext
 from functools import partial
 from itertools import count
-from typing import Any, Final, TypeAlias, TypeVar
+from typing import Any, Final
 from weakref import WeakKeyDictionary
 
 from ktui.adapters.client.client import KafkaClient, Send
@@ -33,8 +33,7 @@ from ktui.adapters.groups.requests.coordinator_probe import Probe, may_probe, pr
 from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.frozen import frozen
 
-T = TypeVar("T")
-OnListed: TypeAlias = Callable[[Link, int, Sequence[GroupListing]], Awaitable[None]]
+type OnListed = Callable[[Link, int, Sequence[GroupListing]], Awaitable[None]]
 """Reads more about a broker's groups as soon as it lists them. An error counts as that broker's failure."""
 
 _TIMED_OUT: Final = "no response in time"
@@ -178,7 +177,7 @@ class GroupDirectory:
             self._errors.pop(broker, None)
         self._result = None
 
-    async def _in_time(self, request: Awaitable[T]) -> T:
+    async def _in_time[T](self, request: Awaitable[T]) -> T:
         limit_s = self._broker_timeout_s
         try:
             async with nullcontext() if limit_s is None else network_timeout(limit_s):

@@ -607,9 +607,9 @@ def _status_from_progress(samples: Samples, time_lag_s: float | None, trend_star
     lags = samples.lags
     if 0 in lags:
         return LagStatus.OK
-    if any(map(gt, committed, committed[1:])):
+    if any(map(gt, committed, committed[1:], strict=False)):
         return LagStatus.REWIND
-    if any(map(gt, lags, lags[1:])):
+    if any(map(gt, lags, lags[1:], strict=False)):
         is_falling_behind = (time_lag_s or 0.0) >= FAR_BEHIND_S and _grows_across_commits(
             samples.since(trend_start)
         )

@@ -6,7 +6,7 @@ import asyncio
 import time
 from collections.abc import Awaitable, Mapping, Sequence
 from contextlib import suppress
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.retries import RetryPolicy
@@ -21,7 +21,6 @@ from ktui.adapters.groups.listed_groups import ListedGroups
 from ktui.adapters.groups.model import GroupListing
 from ktui.adapters.groups.prefetch import GroupPrefetch
 
-T = TypeVar("T")
 RELIST_INTERVAL_S: Final = 1.0
 
 
@@ -91,7 +90,7 @@ class GroupLister:
         self._faults |= {(gap.what, gap.where): gap for gap in gaps}
         return listed
 
-    async def _try_request(self, kind: JobKind, broker: int, request: Awaitable[T]) -> T | None:
+    async def _try_request[T](self, kind: JobKind, broker: int, request: Awaitable[T]) -> T | None:
         """Await a request and return its result, or record the broker's failure and return None."""
         try:
             result = await request

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.leaders import LeaderMap
@@ -20,8 +20,6 @@ from ktui.adapters.common.steps import Steps, StepTimer, run_steps, run_steps_sy
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest, OffsetsChannel, OffsetsLinks
-
-T = TypeVar("T")
 
 RESPONSE_TIMEOUT_S: Final = 4.0
 
@@ -180,7 +178,7 @@ async def start_offsets(pool: OffsetsLinks, leader: int, parts: Parts) -> dict[T
     return await _list_offsets(pool, leader, parts, EARLIEST, lambda offset, _: offset)
 
 
-async def _list_offsets(
+async def _list_offsets[T](
     pool: OffsetsLinks, leader: int, parts: Parts, at: int, value: Callable[[int, float], T]
 ) -> dict[TopicPartition, T]:
     """Send ListOffsets to the leader in chunks, and map each offset and its response time through `value`."""

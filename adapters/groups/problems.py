@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from math import inf
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.health import classify_by_numbers
 from ktui.adapters.cluster.model import Broker, ClusterSnapshot
@@ -63,7 +63,7 @@ _MAX_NAMED_PARTITIONS: Final = 3
 _MAX_LOG_WAIT_S: Final = 2 * DEFAULT_STALL_TIMEOUT_S
 """The stall after which a group is judged without its commit log."""
 
-Connectors: TypeAlias = Mapping[str, tuple[str, ...]]
+type Connectors = Mapping[str, tuple[str, ...]]
 """For each group, the keys of the possible problems of the connector that consumes through it."""
 
 

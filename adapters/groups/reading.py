@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -22,8 +22,6 @@ from ktui.adapters.groups.requests.group_offsets import (
     hidden_topics,
 )
 from ktui.frozen import frozen
-
-T = TypeVar("T")
 
 GROUPS_PER_REQUEST: Final = 100
 """The maximum number of groups in one request."""
@@ -56,7 +54,7 @@ class GroupReport:
     """Whether the broker has just become the coordinator, and is still loading the group."""
 
 
-def batches(items: Sequence[T], size: int) -> Iterable[Sequence[T]]:
+def batches[T](items: Sequence[T], size: int) -> Iterable[Sequence[T]]:
     """Split `items` into consecutive slices of at most `size` items."""
     return (items[start : start + size] for start in range(0, len(items), size))
 

@@ -252,7 +252,7 @@ class RecordSearch:
                     yield from self._share_later_batches(search, part, batches)
                     return record
             part.require_intact()
-        except (ProtocolError, NotSupportedError):
+        except ProtocolError, NotSupportedError:
             return FirstRecord(position.offset, None, part.header.last_stable)
         return _continue_after(search, part, was_alone=was_alone)
 

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain, islice
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ReadFailure, broker_location
@@ -47,8 +47,6 @@ from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.groups.uncommitted import find_uncommitted, without_empty
 from ktui.adapters.groups.unread import FirstRecords
-
-T = TypeVar("T")
 
 MAX_CACHED_PARTITIONS: Final = 100_000
 """The maximum total number of partitions cached for groups that are not visible.
@@ -113,7 +111,7 @@ class GroupStore:
         self._ledger = ledger
         self._series = {}
 
-    async def write(self, steps: Steps[T]) -> T:
+    async def write[T](self, steps: Steps[T]) -> T:
         """Run one of the store's incremental methods under the write lock, and return its result.
 
         The last waiting writer publishes all pending changes.

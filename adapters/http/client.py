@@ -122,7 +122,7 @@ def _redirect_target(method: str, url: str, response: Response) -> str:
         target = urljoin(url, response.location)
         scheme, host, port = _origin(url)
         new_scheme, new_host, new_port = _origin(target)
-    except (ValueError, KeyError):
+    except ValueError, KeyError:
         raise _redirect_error(response, "the redirect has an invalid URL") from None
     is_upgrade = (scheme, new_scheme) == ("http", "https")
     if new_host != host or not (is_upgrade or (new_scheme, new_port) == (scheme, port)):

@@ -8,12 +8,10 @@ import threading
 import time
 from collections.abc import Callable
 from functools import cache
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.http.errors import HttpError, Outcome
-
-T = TypeVar("T")
 
 MAX_RETRY_AFTER_S: Final = 300.0
 _BACKOFF: Final = Backoff(0.25)
@@ -26,7 +24,7 @@ def parse_retry_after(header: str) -> float:
     try:
         is_seconds = re.fullmatch(r"[0-9]+(\.[0-9]+)?", value)
         wait_s = float(value) if is_seconds else _seconds_until(value)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return 0.0
     return min(max(wait_s, 0.0), MAX_RETRY_AFTER_S)
 
@@ -48,7 +46,7 @@ class RateLimit:
         self._pause: tuple[float, HttpError] | None = None
         """The end of the last pause, and the response that caused it."""
 
-    def run(self, send: Callable[[], T], limit_s: float) -> T:
+    def run[T](self, send: Callable[[], T], limit_s: float) -> T:
         """Call `send` after any pause, and again while it is throttled.
 
         Raises the HttpError with the 429 if the pause would end more than `limit_s` seconds after the call.

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, cast
 
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.blocking.policy import Role
@@ -23,7 +23,6 @@ from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui.adapters.live.poll_source import PollSource
-from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
 from ktui.adapters.live.supervision import supervise, supervise_watch
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
@@ -38,18 +37,15 @@ if TYPE_CHECKING:
     from ktui.adapters.connectors.state_times import InstanceId
     from ktui.adapters.groups.poller import GroupPoller
     from ktui.adapters.latency.poller import LatencyPoller
+    from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
     from ktui.adapters.live.state_publisher import StatePublisher
     from ktui.adapters.metadata_log.source import MetadataLogSource
     from ktui.adapters.transactions.poller import TransactionPoller
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
-    Maker = TypeVar("Maker", bound=SnapshotPublisher, default=StatePublisher)
-else:  # defaults of type variables need Python 3.13
-    Maker = TypeVar("Maker")
-
 
 @dataclass
-class LiveCluster(Generic[Maker]):
+class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
     """The connections and metadata sources of one cluster, and the publisher of its state.
 
     Use it from one event loop only.
@@ -363,7 +359,7 @@ class LiveCluster(Generic[Maker]):
             await self.controllers.close()
 
 
-async def _run_source(cluster: LiveCluster[Maker], source: ClusterSource) -> None:
+async def _run_source[Maker: SnapshotPublisher](cluster: LiveCluster[Maker], source: ClusterSource) -> None:
     """Run a source under supervision, first waiting briefly for the brokers' cluster ID so that it can be verified."""
     target = cluster.target
     if source is not cluster.poll and target.bootstrap_servers and not target.expect_cluster_id:
@@ -383,7 +379,7 @@ def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> 
         raise WrongClusterError(mismatch)
 
 
-def make_cluster(
+def make_cluster[Maker: SnapshotPublisher = StatePublisher](
     target: ConnectionConfig,
     publisher: Maker | None = None,
     *,
@@ -427,7 +423,7 @@ def make_cluster(
     return _with_other_sources(poll, brokers, publisher, knows_sizes=with_log_dirs)
 
 
-def _with_other_sources(
+def _with_other_sources[Maker: SnapshotPublisher](
     poll: PollSource, brokers: BrokerLookup, publisher: Maker, *, knows_sizes: bool
 ) -> LiveCluster[Maker]:
     """Return the cluster with the polling source, and with ZooKeeper and the metadata log if they are configured."""

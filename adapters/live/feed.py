@@ -13,7 +13,6 @@ import threading
 from collections.abc import Awaitable, Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from math import inf
-from typing import TypeVar
 
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.blocking.policy import Role
@@ -25,8 +24,6 @@ from ktui.adapters.live.connect import LiveCluster, make_cluster
 from ktui.adapters.live.state_publisher import ClusterState, StateCallback, StatePublisher
 
 log = logging.getLogger(__name__)
-
-T = TypeVar("T")
 
 
 class Feed:
@@ -158,7 +155,7 @@ class Feed:
         """Return the polling interval of the main source, in seconds."""
         return self.cluster.period_s()
 
-    def submit(self, work: Callable[[LiveCluster], Awaitable[T]]) -> concurrent.futures.Future[T]:
+    def submit[T](self, work: Callable[[LiveCluster], Awaitable[T]]) -> concurrent.futures.Future[T]:
         """Run a coroutine with the cluster on the feed's thread, and return its future.
 
         Work that is submitted before the thread starts is queued until then.
@@ -217,7 +214,7 @@ class Feed:
             await self.cluster.close()
 
 
-def _chain_future(source: concurrent.futures.Future[T], target: concurrent.futures.Future[T]) -> None:
+def _chain_future[T](source: concurrent.futures.Future[T], target: concurrent.futures.Future[T]) -> None:
     """Copy the result, exception or cancellation of `source` to `target` when it completes."""
 
     def on_done(_: object) -> None:

@@ -130,7 +130,9 @@ class ProblemDetector:
         `now` is in seconds since the epoch.
         """
         inputs = (snapshot, groups, connectors, transactions, self.slow_brokers, self.flows)
-        is_same = len(self._last_inputs) == len(inputs) and all(map(is_, self._last_inputs, inputs))
+        is_same = len(self._last_inputs) == len(inputs) and all(
+            map(is_, self._last_inputs, inputs, strict=False)
+        )
         if is_same and now < self.changes_at:
             return self._tracker.view
         if now >= self._catching_up.expires_at:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
@@ -19,8 +19,6 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.metadata_log.controllers import ControllerDirectory
-
-T = TypeVar("T")
 
 RESPONSE_TIMEOUT_S: Final = 1.5
 """The time allowed for a response, in addition to the request's own wait time."""
@@ -47,7 +45,7 @@ class QuorumLeaderClient:
         other.address = self.address
         return other
 
-    async def send(self, question: Callable[[Link, int], Awaitable[T]], *, wait_s: float = 0.0) -> T:
+    async def send[T](self, question: Callable[[Link, int], Awaitable[T]], *, wait_s: float = 0.0) -> T:
         """Call `question` with a link to the leader and the leader epoch, finding the leader first if necessary.
 
         Raises ConnectError, NoResponseError or RequestError if no controller leads to a leader.

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import (
@@ -40,7 +40,7 @@ _ISR = int(Column.ISR)
 _VERSION = int(Column.VERSION)
 
 _NO_REASSIGNMENTS: Final[Mapping[int, tuple[bool, tuple[int, ...] | None]]] = {}
-LeaderIsrChange: TypeAlias = tuple[int, int, tuple[int, int]]
+type LeaderIsrChange = tuple[int, int, tuple[int, int]]
 """A table's index, a partition index, and the (leader, ISR) pair as in `PartitionChangeRun`."""
 
 

@@ -169,7 +169,7 @@ def _filter_block(block: _SampleBlock, topics: Set[str], groups: Set[str]) -> _S
         """Recompress a piece without the lines of the removed subjects."""
         lines = packed.text().split(b"\n") if any(keep_flags) else []
         return compress_piece(
-            b"\n".join(compress(lines, chain([True], *map(repeat, keep_flags, block.counts))))
+            b"\n".join(compress(lines, chain([True], *map(repeat, keep_flags, block.counts, strict=False))))
         )
 
     subjects = tuple(compress(block.subjects, keep_flags))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Awaitable, Mapping
 from dataclasses import dataclass, field
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.mirror_topics import (
@@ -38,7 +38,7 @@ from ktui.adapters.records.decoding.mirror_records import (
 from ktui.adapters.topic_diff.side import Side
 from ktui.adapters.topic_diff.unchecked import Unchecked
 
-Syncs: TypeAlias = Mapping[TopicPartition, SyncedPartition]
+type Syncs = Mapping[TopicPartition, SyncedPartition]
 _SAMPLED_RECORDS: Final = 4
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final, Generic, NamedTuple, Protocol, TypeVar
+from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.client.batches.compiled_reader import RawRecord
 from ktui.adapters.client.client import KafkaClient
@@ -19,14 +19,10 @@ from ktui.adapters.records.reading.record_stream import RecordStream
 
 _FETCH_BYTES: Final = 1 << 20
 _SYNC_VALUE: Final = struct.Struct(">qq")
-T = TypeVar("T")
 
 
 class _Summary(Protocol):
     def add(self, records: Sequence[RawRecord]) -> None: ...
-
-
-S = TypeVar("S", bound=_Summary)
 
 
 class LatestRecords:
@@ -38,7 +34,7 @@ class LatestRecords:
     def add(self, records: Sequence[RawRecord]) -> None:
         self._records.update({record.key: record for record in records})
 
-    def decoded(self, decode: Callable[[bytes, bytes], T | None]) -> Iterator[tuple[T, int]]:
+    def decoded[T](self, decode: Callable[[bytes, bytes], T | None]) -> Iterator[tuple[T, int]]:
         """Yield each entry with its timestamp in ms, skipping tombstones and records of other formats."""
         for key, record in self._records.items():
             if key is not None and record.value is not None and (entry := decode(key, record.value)):
@@ -91,7 +87,7 @@ class SyncHistory(LatestRecords):
         return found
 
 
-class LogFollower(Generic[S]):
+class LogFollower[S: _Summary]:
     """A summary of one topic, with the offsets up to which it was read."""
 
     def __init__(self, new_summary: Callable[[], S]) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import Final, Generic, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.reader import PartitionReader
@@ -13,13 +13,12 @@ from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
-T = TypeVar("T")
 _BYTES_PER_RECORD: Final = 100
 _MAX_FETCH_BYTES: Final = 1 << 20
 
 
 @frozen
-class LogEntry(Generic[T]):
+class LogEntry[T]:
     """The last record of one key that was read."""
 
     value: T
@@ -29,7 +28,7 @@ class LogEntry(Generic[T]):
 
 
 @frozen
-class CompactedLog(Generic[T]):
+class CompactedLog[T]:
     """The entries of an internal topic. Unless `is_complete`, the topic may have more keys."""
 
     entries: tuple[LogEntry[T], ...]
@@ -43,7 +42,7 @@ class _Span(NamedTuple):
     is_complete: bool
 
 
-async def read_compacted(
+async def read_compacted[T](
     client: KafkaClient, name: str, decode: Callable[[bytes, bytes], T | None], max_records: int
 ) -> CompactedLog[T]:
     """Read about `max_records` records from each end of the topic. Raises AdapterError.
@@ -83,7 +82,7 @@ async def _read_span(reader: PartitionReader, index: int, offsets: range, max_re
     return _Span(latest, stream.is_done and not stream.damage)
 
 
-def _merge(head: _Span, tail: _Span, decode: Callable[[bytes, bytes], T | None]) -> Iterator[LogEntry[T]]:
+def _merge[T](head: _Span, tail: _Span, decode: Callable[[bytes, bytes], T | None]) -> Iterator[LogEntry[T]]:
     """Decode the last record of each key of one partition, skipping tombstones."""
     for key, record in (head.records | tail.records).items():
         if record.value is not None and (value := decode(key, record.value)) is not None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from math import inf
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.model import PartitionOffset
@@ -13,7 +13,7 @@ from ktui.adapters.mirror.progress import PartitionState
 from ktui.adapters.mirror.samples import Samples
 from ktui.adapters.mirror.topics import FlowProgress
 
-Shortfalls: TypeAlias = Mapping[tuple[str, TopicPartition], int | None]
+type Shortfalls = Mapping[tuple[str, TopicPartition], int | None]
 """The unconsumed offsets before the record at which a group resumes, or None if the records leave that in doubt."""
 
 

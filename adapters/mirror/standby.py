@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 from math import inf
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.mirror_topics import DEFAULT_SEPARATOR, remote_topic
@@ -68,7 +68,7 @@ class Checkpointed(NamedTuple):
         return all(topic.startswith(remote_topic(self.source, "", self.separator)) for topic in others)
 
 
-CheckpointedGroups: TypeAlias = Mapping[str, Checkpointed]
+type CheckpointedGroups = Mapping[str, Checkpointed]
 
 
 def lacks_consumers(detail: GroupDetail) -> bool:

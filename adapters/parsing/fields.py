@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY
 from datetime import UTC, tzinfo
 from pathlib import Path
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple
 
 from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
@@ -32,7 +32,7 @@ class FieldTimeContext:
     zone: tzinfo | None = UTC
 
 
-FieldParser: TypeAlias = Callable[[str, FieldTimeContext], Any]
+type FieldParser = Callable[[str, FieldTimeContext], Any]
 """A parser for a field's text. It raises ValueError with a message that follows the field's name: `must be a
 whole number`.
 """
@@ -205,8 +205,8 @@ class OneOf:
         return self.unset if value is None else next(way.label for way in self.ways if way.name == value[0])
 
 
-AnyField: TypeAlias = Field | OneOf
-Values: TypeAlias = Mapping[str, Any]
+type AnyField = Field | OneOf
+type Values = Mapping[str, Any]
 
 
 class FieldError(ValueError):

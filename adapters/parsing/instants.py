@@ -44,7 +44,7 @@ def parse_instant(text: str, zone: tzinfo | None) -> int | None:
         else:
             at = datetime.fromisoformat(clock).replace(tzinfo=UTC if utc else zone)
         whole = int(at.timestamp()) * _NS_PER_S
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
     return whole + int(fraction[:9].ljust(9, "0")) if fraction else whole
 

@@ -151,7 +151,7 @@ def try_parse_json(data: bytes | str | None) -> object:
         return ABSENT  # `json` would take a leading NUL as a sign of another encoding.
     try:
         value: object = json.loads(data)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return ABSENT
     return value
 

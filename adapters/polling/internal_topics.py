@@ -62,7 +62,7 @@ class InternalTopicsPoller(Poller):
         self._checked = missing, up, count, silent
         try:
             reasons = await self._fetch_reasons(missing, count, silent) if missing else {}
-        except (ConnectError, NoResponseError):
+        except ConnectError, NoResponseError:
             self._due_at = monotonic() + RECHECK_FAULT_S
             return
         except AdapterError:

@@ -101,7 +101,7 @@ class ThrottlesPoller(Poller):
         link = self.state.pool.link(broker, Lane.BULK, timeout_s=RESPONSE_TIMEOUT_S)
         try:
             response = await describe_broker_configs(link, broker, keys=tuple(THROTTLE_CONFIGS))
-        except (ConnectError, NoResponseError):
+        except ConnectError, NoResponseError:
             return None
         except AdapterError:
             return frozenset()

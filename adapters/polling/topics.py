@@ -291,7 +291,7 @@ def _has_short_isr_or_no_leader(state: TopicState) -> bool:
         return True
     if raw_column(table, Column.REPLICAS) == raw_column(table, Column.ISR):
         return False
-    return any(map(_is_isr_short, column(table, Column.ISR), column(table, Column.REPLICAS)))
+    return any(map(_is_isr_short, column(table, Column.ISR), column(table, Column.REPLICAS), strict=False))
 
 
 @lru_cache(maxsize=65536)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.problems.model import (
     CONTROL_PLANE_KINDS,
@@ -15,7 +15,7 @@ from ktui.adapters.problems.model import (
     SuggestedAction,
 )
 
-RecoveryStep: TypeAlias = tuple[Problem, ...]
+type RecoveryStep = tuple[Problem, ...]
 """Problems of one kind that can be fixed in any order."""
 
 _ACTIONS: Final = (SuggestedAction.START, SuggestedAction.CHECK_BROKER, SuggestedAction.RESTART_BROKER)

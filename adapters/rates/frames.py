@@ -161,7 +161,7 @@ class FrameHistory:
             end = min(start + SLOTS_PER_STEP, size)
             columns = [_pad_with_nan(frame.values[start:end], end - start) for frame in finer]
             before = _pad_with_nan(previous[start:end], end - start)
-            mean.extend(map(_coarse_mean, zip(*columns, strict=True), before))
+            mean.extend(map(_coarse_mean, zip(*columns, strict=True), before, strict=False))
             yield
         coarse.append(RateFrame(newest.at, newest.clock, mean))
 

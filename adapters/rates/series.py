@@ -5,17 +5,16 @@ from __future__ import annotations
 from array import array
 from collections.abc import Collection, Mapping, Sequence
 from math import nan
-from typing import Final, Generic, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, unpack_rate
 from ktui.lower_bound import LowerBound
 
-K = TypeVar("K")
 NO_VALUE: Final = nan
 
 
-class SeriesSnapshot(NamedTuple, Generic[K]):
+class SeriesSnapshot[K](NamedTuple):
     """A snapshot of keyed rate series for other threads: the slots, the frames and the displayed rates.
 
     The meaning of its slots, frames and rates never changes.
@@ -36,7 +35,7 @@ class SeriesSnapshot(NamedTuple, Generic[K]):
         return unpack_rate(self.shown[slot]) if slot is not None and slot < len(self.shown) else None
 
 
-class KeyedSeries(Generic[K]):
+class KeyedSeries[K]:
     """A set of rate series with a shared frame history, in which keys can be added and removed."""
 
     def __init__(self, tiers: Sequence[HistoryTier] = TIERS) -> None:

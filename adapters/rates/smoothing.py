@@ -230,7 +230,7 @@ def _is_steady(rates: Sequence[float]) -> bool:
     """Return whether no three cells of one-second samples are further from the mean than chance explains."""
     totals = [0.0, *accumulate(rates)]
     for size in _CELL_SAMPLES:
-        if sums := list(map(sub, totals[RUN * size :], totals)):
+        if sums := list(map(sub, totals[RUN * size :], totals, strict=False)):
             expected = RUN * size * totals[-1] / len(rates)
             for records in (min(sums), max(sums)):
                 is_far = abs(records - expected) > _MIN_SHIFT / 2 * expected

@@ -267,7 +267,7 @@ class RatesSnapshot:
     def _points(self, key: RateKey, tier: int, count: int) -> list[RatePoint]:
         """Return the latest `count` points of a series in one tier."""
         frames = self._frames(key, tier, count)
-        return list(map(RatePoint, self._times(frames), self._values(key, frames)))
+        return list(map(RatePoint, self._times(frames), self._values(key, frames), strict=False))
 
     def _times(self, frames: Sequence[RateFrame]) -> list[float]:
         """Return the frames' times. If the wall clock was set back, those of the earlier frames move back with it."""

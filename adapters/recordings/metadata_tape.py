@@ -340,5 +340,5 @@ def _read_creation_time(checkpoint: Checkpoint) -> float | None:
         return next(
             (batch.timestamp_ms / 1000 for batch in SnapshotReader().read(read_file(checkpoint.path))), None
         )
-    except (CorruptLogBatchError, ConfigError):
+    except CorruptLogBatchError, ConfigError:
         return None

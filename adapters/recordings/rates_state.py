@@ -6,7 +6,6 @@ from array import array
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from math import nan
-from typing import Generic, TypeVar
 
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
@@ -18,11 +17,9 @@ from ktui.adapters.rates.series import SeriesSnapshot
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.rates.store import MEMORY_BYTES
 
-K = TypeVar("K")
-
 
 @dataclass
-class ReplayedHistory(Generic[K]):
+class ReplayedHistory[K]:
     """The replayed rate history of a set of topics or brokers, each of which has a slot in the sample arrays."""
 
     slots: Mapping[K, int] = field(default_factory=dict)

@@ -59,7 +59,7 @@ class Recording:
         for chapter in reversed(self.index.chapters):
             try:
                 events = self._read_chapter_state(chapter, MAX_DECOMPRESSED_BYTES).memory.events
-            except (ProtocolError, zlib.error):
+            except ProtocolError, zlib.error:
                 continue
             cluster_ids = (event.cluster_id for event in events if isinstance(event, ClusterIdentified))
             return next(cluster_ids, None)

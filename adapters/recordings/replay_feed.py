@@ -9,7 +9,7 @@ import time
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from concurrent.futures import Future
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.ui_priority import ScreenPriority
@@ -25,7 +25,6 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 TICK_S: Final = 0.05
 MIN_SPEED: Final = 0.25
 MAX_SPEED: Final = 1_024.0
@@ -124,7 +123,7 @@ class ReplayFeed:
             self._selected_topic = wanted.topic
             self._commands.put(lambda: None)
 
-    def submit(self, work: Callable[[LiveCluster], Awaitable[T]]) -> Future[T]:
+    def submit[T](self, work: Callable[[LiveCluster], Awaitable[T]]) -> Future[T]:
         """Return a future that has failed with NoResponseError, because a recording cannot serve requests."""
         failed: Future[T] = Future()
         failed.set_exception(NoResponseError("not available in a replay, because this data was not recorded"))

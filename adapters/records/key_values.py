@@ -138,7 +138,7 @@ def _equals(typed: object, stored: object) -> bool:
     if isinstance(typed, dict) and isinstance(stored, dict) and typed:
         return all(name in stored and selects(value, stored[name]) for name, value in typed.items())
     if isinstance(typed, list) and isinstance(stored, list):
-        return len(typed) == len(stored) and all(map(selects, typed, stored))
+        return len(typed) == len(stored) and all(map(selects, typed, stored, strict=False))
     if isinstance(typed, dict | list | None) or isinstance(stored, dict | list | None):
         return typed == stored
     if bare(typed) == bare(stored):

@@ -69,12 +69,12 @@ def _parse_hex_key(text: str) -> bytes:
 def _pack_integer_key(text: str, struct_format: str, bits: int) -> bytes:
     try:
         return struct.pack(struct_format, int(text))
-    except (ValueError, struct.error):
+    except ValueError, struct.error:
         raise ValueError(f"key {text!r} is not a {bits}-bit integer") from None
 
 
 def _pack_float_key(text: str, struct_format: str, bits: int) -> bytes:
     try:
         return struct.pack(struct_format, float(text))
-    except (ValueError, OverflowError, struct.error):
+    except ValueError, OverflowError, struct.error:
         raise ValueError(f"key {text!r} is not a {bits}-bit float") from None

@@ -142,10 +142,10 @@ class MixedRecords(Sequence[Record]):
 
     def sizes(self) -> list[int]:
         """Return the `Record.size` of each record."""
-        sizes = map(add, lengths_of(self.raws.keys), lengths_of(self.raws.values))
+        sizes = map(add, lengths_of(self.raws.keys), lengths_of(self.raws.values), strict=False)
         if any(self.raws.headers):
-            sizes = map(add, sizes, map(headers_size, self.raws.headers))
-        return list(map(add, sizes, self.cuts) if self.cuts else sizes)
+            sizes = map(add, sizes, map(headers_size, self.raws.headers), strict=False)
+        return list(map(add, sizes, self.cuts, strict=False) if self.cuts else sizes)
 
     @cached_property
     def _topics(self) -> set[str]:

@@ -57,5 +57,5 @@ def parse_log_config(texts: Mapping[str, str]) -> LogConfig | None:
             has_timestamp_limit=TIMESTAMP_LIMIT in texts,
             min_isr=settings.min_isr,
         )
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return None

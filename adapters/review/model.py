@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import field
 from enum import StrEnum
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from ktui.adapters.topic_users.model import TopicUsers
 from ktui.frozen import frozen
@@ -173,7 +173,7 @@ class Unchecked:
     reason: str
 
 
-Evidence: TypeAlias = (
+type Evidence = (
     "Usage | FutureRecords | ExpiredRecords | SizeLimit | Growth | PartitionTransaction | LargePartition"
     " | UnevenReplicas | Skew | Replication | Unchecked"
 )

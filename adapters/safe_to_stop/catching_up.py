@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from itertools import islice
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
@@ -22,7 +22,7 @@ from ktui.frozen import frozen
 
 MAX_MEASURED_PARTITIONS: Final = 5_000
 """The maximum number of partitions measured for each blocking reason."""
-_Replica: TypeAlias = tuple[str, int, int]
+type _Replica = tuple[str, int, int]
 """A replica, as its topic, partition index and broker ID."""
 
 

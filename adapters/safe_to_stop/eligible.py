@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
@@ -21,7 +21,7 @@ from ktui.adapters.safe_to_stop.survey import merge_partitions, merge_reasons
 MAX_ELR_TOPICS: Final = 1_000
 """The maximum number of topics whose eligible leader replicas are requested."""
 MAX_CONCURRENT_DESCRIBES: Final = 8
-EligibleReplicas: TypeAlias = Mapping[tuple[str, int], frozenset[int]]
+type EligibleReplicas = Mapping[tuple[str, int], frozenset[int]]
 """The eligible leader replicas, by topic and partition index."""
 
 

@@ -7,7 +7,7 @@ stop.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.model import (
@@ -22,7 +22,7 @@ from ktui.adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN, ControllerQ
 from ktui.adapters.safe_to_stop.model import MissingEvidence, Precondition, ReasonKind, UnsafeReason
 from ktui.frozen import frozen
 
-Blocks: TypeAlias = tuple[UnsafeReason, ...]
+type Blocks = tuple[UnsafeReason, ...]
 VERIFIED: Final[Blocks] = ()
 
 

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.cluster.partitions import Column, joined_columns
 from ktui.adapters.cluster.replica_sets import lookup_replicas
@@ -20,7 +20,7 @@ from ktui.frozen import frozen
 
 _NO_BROKERS: Final = frozenset[int]()
 _SEVERITY_ORDER: Final = {kind: rank for rank, kind in enumerate(ReasonKind)}
-PartitionsByTopic: TypeAlias = Sequence[tuple[str, tuple[int, ...]]]
+type PartitionsByTopic = Sequence[tuple[str, tuple[int, ...]]]
 """Topic names with partition indexes, as in `UnsafeReason.by_topic`, except that a topic may occur more than once."""
 
 

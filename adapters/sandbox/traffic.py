@@ -117,7 +117,7 @@ async def _retry_forever(work: Callable[[], Coroutine[Any, Any, None]]) -> None:
     while True:
         try:
             return await work()
-        except (KafkaError, OSError, TimeoutError):
+        except KafkaError, OSError, TimeoutError:
             await asyncio.sleep(_RETRY_S)
 
 

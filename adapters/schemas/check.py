@@ -168,7 +168,7 @@ def _avro_reason(registry: SubjectRegistry, level: str, old: SchemaVersion, new:
                 if problem == "type"
                 else f"{problem} of {path or 'the enum'} was added"
             )
-    except (LookupError, TypeError, AttributeError, ValueError, RecursionError, RegistryError):
+    except LookupError, TypeError, AttributeError, ValueError, RecursionError, RegistryError:
         pass  # The registry parsed and rejected the schema, so its reason is used instead.
     return None
 

@@ -50,7 +50,7 @@ def parse_schema_fields(kind: str, text: str) -> dict[str, SchemaField]:
         raise ConfigError("the schema is nested too deeply") from None
     except ValueError as error:
         raise ConfigError(f"the schema is not valid {kind}: {error}") from None
-    except (LookupError, TypeError, AttributeError):
+    except LookupError, TypeError, AttributeError:
         raise ConfigError(f"this is not a valid {kind} schema") from None
 
 

@@ -31,7 +31,7 @@ def to_proto_text(text: str) -> str:
         return text
     try:
         file = _parse_descriptor(text)
-    except (ImportError, ValueError):
+    except ImportError, ValueError:
         return text
     head = [
         "// Generated from a descriptor; options, defaults, extensions, services and reserved names are "

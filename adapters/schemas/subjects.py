@@ -6,7 +6,7 @@ import contextlib
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 from urllib.parse import quote
 from uuid import UUID
 
@@ -31,7 +31,6 @@ from ktui.adapters.schemas.protobuf_fields import to_proto_text
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
-T = TypeVar("T")
 _INCLUDE_DELETED: Final = (("deleted", "true"),)
 _PERMANENT: Final = (("permanent", "true"),)
 _TAB_SIZE: Final = 4
@@ -243,7 +242,7 @@ class SubjectRegistry:
                 _parse_references(response),
                 extras,
             )
-        except (LookupError, TypeError, ValueError):
+        except LookupError, TypeError, ValueError:
             raise RegistryError("the registry's response contains no schema") from None
 
     def effective_compatibility(self, name: str, general_rule: str | None = None) -> str:
@@ -295,7 +294,7 @@ class SubjectRegistry:
         """Return the subject's own config, or only its alias if the config cannot be read."""
         try:
             response = self._client.request_object("the config", f"/config/{quote(name, safe='')}")
-        except (RegistryNotFoundError, RegistryEndpointError):
+        except RegistryNotFoundError, RegistryEndpointError:
             return SubjectConfig(None, {})
         except RegistryRejectedError:  # Reading a schema takes another permission.
             return SubjectConfig(self._subject_of_latest_version(name), None)
@@ -319,7 +318,7 @@ class SubjectRegistry:
             version = self._client.request_object("the registry's version", "/v1/metadata/version").get(
                 "version"
             )
-        except (RegistryNotFoundError, RegistryRejectedError):
+        except RegistryNotFoundError, RegistryRejectedError:
             return False
         release = re.match(r"\d+", str(version))
         return release is not None and int(release[0]) >= _MIN_RELEASE_FOR_LEVEL_RESET
@@ -385,7 +384,7 @@ class SubjectRegistry:
         """
         try:
             versions = self._versions_by_id(schema, name)
-        except (RegistryNotFoundError, RegistryRejectedError):
+        except RegistryNotFoundError, RegistryRejectedError:
             return None
         return max((version.number for version in versions if version.subject == name), default=None)
 
@@ -472,7 +471,7 @@ class SubjectRegistry:
         return None if found is None else str(found)
 
 
-async def call_registry(ask: Callable[[], T]) -> T:
+async def call_registry[T](ask: Callable[[], T]) -> T:
     """Run a blocking registry call in its own thread, so that a hung call delays only its caller.
 
     Raises `RegistryRequestError`, `NotInRegistryError`, `ConnectionLostError` or `UnknownOutcomeError` if the call

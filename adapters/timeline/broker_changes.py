@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import field
-from typing import TypeAlias
 
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.frozen import mutable
 
-BrokerTransition: TypeAlias = tuple[EventKind, int, BrokerState, str | None]
+type BrokerTransition = tuple[EventKind, int, BrokerState, str | None]
 """The event kind, the broker ID, the broker's new state, and optional detail text."""
 
 

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.cluster.events import Stamp
 from ktui.adapters.cluster.partitions import NOT_LOADED
@@ -115,7 +115,7 @@ class ChangeBlock:
         return frozenset(self.topics)
 
 
-ChangeRow: TypeAlias = tuple[int, int, int, int, int, int]
+type ChangeRow = tuple[int, int, int, int, int, int]
 """The kind number, topic name index, partition, and the before, after and extra values."""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import field
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import Stamp
 from ktui.adapters.connectors.causes import summarize_trace
@@ -16,7 +16,7 @@ from ktui.frozen import mutable
 
 CONNECTOR_ITSELF: Final = -1
 """The task ID that stands for the connector itself."""
-FailureCauses: TypeAlias = Mapping[int, str | None]
+type FailureCauses = Mapping[int, str | None]
 """The cause of each failure, by task ID."""
 
 

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import TypeAlias
 
 from ktui.adapters.cluster.model import Controller
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.frozen import mutable
 
-ControllerTransition: TypeAlias = tuple[EventKind, int | None, int | None, str | None]
+type ControllerTransition = tuple[EventKind, int | None, int | None, str | None]
 """The event kind, the previous and new controller IDs, and optional detail text."""
 
 

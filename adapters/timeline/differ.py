@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.cluster.elections import UncleanElection
 from ktui.adapters.cluster.events import SourceName, Stamp
@@ -32,7 +32,7 @@ from ktui.adapters.timeline.partition_changes import (
 )
 from ktui.adapters.timeline.reassignments import ReassignmentDetector
 
-RowSink: TypeAlias = tuple[Callable[[ChangeRow], None], int, int, int]
+type RowSink = tuple[Callable[[ChangeRow], None], int, int, int]
 """The destination of a change row: the function that appends it, the kind number, and the before and after values."""
 _UNCLEAN: Final = PossibleCauses(is_unclean=True)
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.frozen import frozen
 
-EntryValue: TypeAlias = int | str | tuple[int, ...] | None
+type EntryValue = int | str | tuple[int, ...] | None
 """A broker ID, a list of broker IDs, a count or text. None means no broker, or unknown."""
 
 

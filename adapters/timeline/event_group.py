@@ -78,7 +78,9 @@ def unfinished(group: EventGroup) -> EventGroup:
     """Return the group as it appears once its source has ended. A closed group is returned as it is."""
     if not group.is_open:
         return group
-    return Unfinished(**{each.name: getattr(group, each.name) for each in fields(group)} | {"is_open": False})
+    values = {each.name: getattr(group, each.name) for each in fields(group)}
+    values["is_open"] = False
+    return Unfinished(**values)
 
 
 @dataclass(frozen=True, eq=False)

@@ -44,7 +44,7 @@ def _with_numbers(group: EventGroup, group_id: int, new: Sequence[int]) -> Event
     return replace(
         group,
         id=group_id,
-        parts=tuple(map(moved, group.parts, new)),
+        parts=tuple(map(moved, group.parts, new, strict=False)),
         head=moved_entry(group.head, new[0]),
         back=moved_entry(group.back, new[-1]),
     )

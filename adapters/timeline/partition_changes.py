@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
 from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
@@ -27,7 +27,7 @@ class PossibleCauses:
 
 
 NO_CAUSES: Final = PossibleCauses()
-PartitionTransition: TypeAlias = tuple[EventKind, int, int, PossibleCauses]
+type PartitionTransition = tuple[EventKind, int, int, PossibleCauses]
 """The event kind, the old value, the new value, and the possible causes."""
 
 

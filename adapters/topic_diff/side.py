@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
@@ -16,7 +16,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
 from ktui.frozen import frozen
 
-Configs: TypeAlias = Mapping[str, ConfigValue]
+type Configs = Mapping[str, ConfigValue]
 _TOPICS_PER_REQUEST: Final = 500
 
 

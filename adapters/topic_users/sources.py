@@ -5,13 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, cast
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 
-T = TypeVar("T")
 TIMED_OUT: Final = "no response in time"
 
 
@@ -34,7 +33,7 @@ class UserSources:
         self._results: dict[str, Any] = {}
         self._locks: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
 
-    async def once(self, key: str, read: Callable[[], Awaitable[T]]) -> T:
+    async def once[T](self, key: str, read: Callable[[], Awaitable[T]]) -> T:
         """Return the result of a read, or raise its AdapterError. A read that was given up is not tried again."""
         async with self._locks[key]:
             if key not in self._results:

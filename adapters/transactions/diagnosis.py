@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from itertools import count
 from operator import attrgetter
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ktui.adapters.acls.model import ANY_NAME, AclPatternType, ResourceKind
 from ktui.adapters.acls.requests.acls import describe_acls
@@ -34,7 +34,7 @@ from ktui.adapters.transactions.verdict import (
 )
 from ktui.frozen import frozen
 
-ProducerKey: TypeAlias = tuple[str, int, int]
+type ProducerKey = tuple[str, int, int]
 """A topic, partition and producer ID."""
 _UNSUPPORTED_REASON: Final = "the brokers do not support ListTransactions, which requires Kafka 3.0 or later"
 _HIDDEN_REASON: Final = (

@@ -190,7 +190,7 @@ def _compare(scan: OffsetScan, led: _LedPartitions, ends: EndOffsets, stable: En
     """Add one leader's held and unread partitions to the scan. The two responses may differ in their order."""
     if _are_aligned(ends.rows, stable.rows, led.partition_count):
         topics = ends.rows.topics
-        for rows in step_chunks(compress(count(), map(lt, stable.offsets, ends.offsets))):
+        for rows in step_chunks(compress(count(), map(lt, stable.offsets, ends.offsets, strict=False))):
             for row in rows:
                 name, _, _ = topics[bisect_right(topics, row, key=itemgetter(1)) - 1]
                 scan.held[name, ends.rows.indexes[row]] = HeldRange(stable.offsets[row], ends.offsets[row])

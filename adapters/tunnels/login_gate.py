@@ -5,12 +5,10 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable, Iterable
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.common.backoff import Clock, LoginBackoff
 from ktui.adapters.common.web_address import WebAddress
-
-T = TypeVar("T")
 
 _FIRST_ATTEMPT_WAIT_S: Final = 1.0
 """The longest wait for the first attempt. A server rejects credentials at once, but an accepted request may
@@ -41,7 +39,7 @@ class LoginGate:
         """True if an attempt in the current burst was accepted."""
         self._refusal: CredentialsRejectedError | None = None
 
-    def run(self, attempt: Callable[[], T]) -> T:
+    def run[T](self, attempt: Callable[[], T]) -> T:
         """Call `attempt` when it is this thread's turn, and return its result.
 
         If it raises CredentialsRejectedError, the exception from that error's factory is raised instead, for this
@@ -66,7 +64,7 @@ class LoginGate:
         self._refusal = refusal
         self.tries.restore(refusals, wait_s)
 
-    def _run_attempt(self, attempt: Callable[[], T]) -> T:
+    def _run_attempt[T](self, attempt: Callable[[], T]) -> T:
         """Call `attempt`, and record whether the server accepted or rejected the credentials."""
         try:
             result = attempt()

@@ -82,7 +82,7 @@ class Proxy(Tunnel):
             enable_keepalive(sock)
             enable_nodelay(sock)
             self._handshake(sock, address)
-        except (TunnelError, CredentialsRejectedError):
+        except TunnelError, CredentialsRejectedError:
             sock.close()
             raise
         except OSError as error:

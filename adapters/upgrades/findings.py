@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, field
 from enum import StrEnum
-from typing import TypeAlias
 
 from ktui.adapters.upgrades.facts import Evidence, UpgradeFacts
 from ktui.adapters.upgrades.levels import Release
@@ -34,9 +33,9 @@ class Match:
     """The arguments of the ktui command that fixes it. Without them, the rule's own fix applies."""
 
 
-Detector: TypeAlias = Callable[[UpgradeFacts, Release], Iterable[Match]]
+type Detector = Callable[[UpgradeFacts, Release], Iterable[Match]]
 """A function that finds the matches of a rule, given the target release."""
-FormatCommand: TypeAlias = Callable[[Sequence[str]], str]
+type FormatCommand = Callable[[Sequence[str]], str]
 """A function that turns ktui arguments into a shell command for the same cluster."""
 
 

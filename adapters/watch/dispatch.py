@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Callable, Mapping, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.alerts.sender import AlertSender
@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import ConfigError
 RELOAD_INTERVAL_S: Final = 60.0
 """The interval between attempts to read an unreadable address."""
 
-ReceiverLoaders: TypeAlias = Mapping[str, Callable[[], Receiver]]
+type ReceiverLoaders = Mapping[str, Callable[[], Receiver]]
 """Functions that create a receiver, by the setting that names it. They may block and raise ConfigError."""
 
 

@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 from urllib.parse import quote
 
 from ktui.adapters.common.errors import ConfigError
@@ -25,7 +25,6 @@ from ktui.adapters.common.state_directory import (
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 _MAX_NAME_LENGTH: Final = 200
 
@@ -71,7 +70,7 @@ class WatchStateStore:
             ) from None
         return lock
 
-    def read(self, name: str, parse: Callable[[Any], T]) -> T | None:
+    def read[T](self, name: str, parse: Callable[[Any], T]) -> T | None:
         """Read and parse a JSON file, or return None if it is missing or invalid."""
         path = self.directory / f"{name}.json"
         document = StateFile(path, object).load()
@@ -104,7 +103,7 @@ class WatchStateStore:
             return False
         return True
 
-    def read_journal(self, name: str, parse: Callable[[Any], T]) -> list[T]:
+    def read_journal[T](self, name: str, parse: Callable[[Any], T]) -> list[T]:
         """Return the rows of a journal, skipping any that are damaged."""
         rows: list[T] = []
         with contextlib.suppress(OSError):

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterable
-from typing import ClassVar, TypeAlias
+from typing import ClassVar
 
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.zookeeper.connection.wire import ZNode
 
-ListChildren: TypeAlias = Callable[[str], Awaitable[Iterable[str]]]
+type ListChildren = Callable[[str], Awaitable[Iterable[str]]]
 """A function that lists the children of a znode, and returns nothing if the znode does not exist."""
 
 

@@ -90,7 +90,7 @@ async def read_registrations(session: ZkSession) -> Registrations:
     try:
         node, ids = await gather_pair(session.get(CLUSTER_ID), session.children(BROKER_IDS))
         cluster_id = parse_cluster_id(node.data) if node else None
-    except (AuthorizationError, UnreadableNodeError):
+    except AuthorizationError, UnreadableNodeError:
         return Registrations(None, None)
     return Registrations(cluster_id, frozenset(int(broker) for broker in ids or () if broker.isdecimal()))
 

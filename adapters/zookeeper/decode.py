@@ -142,7 +142,7 @@ def parse_topic_id(text: object) -> bytes | None:
         return None
     try:
         decoded = urlsafe_b64decode(text + "=" * (-len(text) % 4))
-    except (Base64Error, ValueError):
+    except Base64Error, ValueError:
         return None
     return decoded if len(decoded) == TOPIC_ID_BYTES else None
 

@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final, TypeVar
-
-K = TypeVar("K")
-V = TypeVar("V")
+from typing import Final
 
 MAX_ENTRIES: Final = 50_000
 
 
-class Interned(dict[K, V]):
+class Interned[K, V](dict[K, V]):
     """A dictionary that computes and caches a missing value on lookup with `[]`. It is cleared when it is full."""
 
     def __init__(self, make: Callable[[K], V]) -> None:

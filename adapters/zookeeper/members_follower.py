@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import time
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified, ControllerChanged, Stamp
 from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, Broker, Controller, Migration, Mode
@@ -38,7 +38,7 @@ MAX_MEMBERS_WAIT_S: Final = 0.5
 """The longest time that partition changes wait for earlier broker changes to be reported."""
 MAX_CONTROLLER_READS: Final = 3
 MAX_CHROOT_CANDIDATES: Final = 100
-PartReader: TypeAlias = Callable[[ZkSession], Awaitable[str | None]]
+type PartReader = Callable[[ZkSession], Awaitable[str | None]]
 """A function that reads and reports one part of the cluster. It returns a failure reason, or None on success."""
 
 

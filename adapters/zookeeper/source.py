@@ -167,7 +167,7 @@ class ZooKeeperSource:
         try:
             async with asyncio.timeout(RESPONSE_TIMEOUT_S):
                 return count_voters(await self.session.read_ensemble_config())
-        except (AdapterError, TimeoutError):
+        except AdapterError, TimeoutError:
             return None
 
     # -- ports.Source -----------------------------------------------------------------------------------

@@ -12,20 +12,18 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import MISSING, Field, FrozenInstanceError, dataclass, field, fields
 from functools import partial
 from reprlib import recursive_repr
-from typing import Any, Final, TypeVar, dataclass_transform, overload
-
-T = TypeVar("T")
+from typing import Any, Final, dataclass_transform, overload
 
 UNCOMPILED_INSTANCES: Final = 12
 """The number of instances that a class creates before it compiles its `__init__`, which costs as much as dozens."""
 
 
 @overload
-def frozen(cls: type[T], /) -> type[T]: ...
+def frozen[T](cls: type[T], /) -> type[T]: ...
 
 
 @overload
-def frozen(*, eq: bool = True, kw_only: bool = False) -> Callable[[type[T]], type[T]]: ...
+def frozen[T](*, eq: bool = True, kw_only: bool = False) -> Callable[[type[T]], type[T]]: ...
 
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
@@ -37,7 +35,7 @@ def frozen(cls: Any = None, /, *, eq: bool = True, kw_only: bool = False) -> Any
 
 
 @dataclass_transform(field_specifiers=(field,))
-def mutable(cls: type[T], /) -> type[T]:
+def mutable[T](cls: type[T], /) -> type[T]:
     """Turn a class into a dataclass with slots."""
     new_class = _with_slots_and_init(cls, kw_only=False, is_frozen=False)
     methods = _lazy_comparisons(new_class) | {"__hash__": None, "__repr__": _recursive_repr}

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable
-from typing import TypeVar
 from uuid import uuid4
 
 import pytest
@@ -61,7 +60,6 @@ pytestmark = pytest.mark.dedicated_controllers
 
 TIMEOUT_S = 30.0
 PAUSE_S = 0.05
-T = TypeVar("T")
 
 
 @pytest.fixture
@@ -119,7 +117,7 @@ async def wait_for_topic(link: Link, name: str) -> TopicState:
             await asyncio.sleep(PAUSE_S)
 
 
-async def until_equal(ask: Callable[[], Awaitable[T]], witness: Callable[[], T]) -> None:
+async def until_equal[T](ask: Callable[[], Awaitable[T]], witness: Callable[[], T]) -> None:
     """Retry until both results agree, because a change reaches one client slightly later than the other."""
     until = time.monotonic() + SERVER_PATIENCE_S
     while (reported := await ask()) != (seen := witness()) and time.monotonic() < until:

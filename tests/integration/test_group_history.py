@@ -8,7 +8,6 @@ import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import closing
 from itertools import pairwise
-from typing import TypeVar
 from uuid import uuid4
 
 import pytest
@@ -47,7 +46,6 @@ GRACE_MS = 100
 PAUSE_S = 0.1
 ROUNDS = 30
 STALLED_ROUNDS = range(8, 22)
-T = TypeVar("T")
 
 
 @pytest.fixture(
@@ -73,7 +71,7 @@ def real(mode: SandboxMode, tmp_path_factory: pytest.TempPathFactory) -> Iterato
         yield made
 
 
-def query_cluster(real: Real, ask: Callable[[OpenCluster], Awaitable[T]]) -> T:
+def query_cluster[T](real: Real, ask: Callable[[OpenCluster], Awaitable[T]]) -> T:
     async def connect() -> T:
         async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
             return await ask(cluster)

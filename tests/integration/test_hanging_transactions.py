@@ -14,7 +14,7 @@ from contextlib import closing, redirect_stdout
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from pathlib import Path
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, cast
 from uuid import uuid4
 
 import pytest
@@ -50,7 +50,6 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
-T = TypeVar("T")
 OFFSETS: Final = "__consumer_offsets"
 STATE: Final = "__transaction_state"
 EXPIRED: Final = "expired"
@@ -88,7 +87,7 @@ class Cluster:
         )
         return name
 
-    def send(self, request: Callable[[Link], Awaitable[T]], broker: int = 1) -> T:
+    def send[T](self, request: Callable[[Link], Awaitable[T]], broker: int = 1) -> T:
         """Send a request to a broker, and again while the broker is not ready for it."""
 
         async def run() -> T:

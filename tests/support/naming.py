@@ -8,11 +8,10 @@ import zlib
 from collections.abc import Callable, Mapping
 from dataclasses import fields, is_dataclass, replace
 from enum import Enum
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from ktui.adapters.cluster.topics import TopicMap
 
-T = TypeVar("T")
 Naming = Callable[[str], str]
 """A function that returns the full name for a short one. Different short names get different full names."""
 
@@ -54,7 +53,7 @@ def longest(name: str) -> str:
 LONG_NAMINGS: Final[tuple[Naming, ...]] = (dotted, changelog, uuid_suffix, no_separators, longest)
 
 
-def renamed(value: T, naming: Naming, names: frozenset[str]) -> T:
+def renamed[T](value: T, naming: Naming, names: frozenset[str]) -> T:
     """Return a copy of any test data in which each string that is one of `names` follows the naming scheme."""
 
     def copy(item: Any) -> Any:

@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import random
 from collections.abc import Sequence
-from typing import TypeVar
-
-T = TypeVar("T")
 
 is_thorough = True
 """`tests/conftest.py` sets this from the marker selection."""
 
 
-def sweep(cases: Sequence[T], *, one_in: int, seed: int = 0) -> Sequence[T]:
+def sweep[T](cases: Sequence[T], *, one_in: int, seed: int = 0) -> Sequence[T]:
     """Return all cases, or a seeded choice of one from each `one_in` consecutive cases."""
     if is_thorough:
         return cases

@@ -5,20 +5,18 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
 from ktui.adapters.common import daemon_thread
 from tests.support.virtual_clock import CLOCK
 
-T = TypeVar("T")
-
 
 class _InlineLoop(asyncio.SelectorEventLoop):
     """A loop whose executor jobs run inline instead of in threads."""
 
-    def run_in_executor(self, executor: Any, func: Callable[..., T], *args: Any) -> asyncio.Future[T]:
+    def run_in_executor[T](self, executor: Any, func: Callable[..., T], *args: Any) -> asyncio.Future[T]:
         future: asyncio.Future[T] = self.create_future()
         try:
             future.set_result(func(*args))
@@ -27,7 +25,7 @@ class _InlineLoop(asyncio.SelectorEventLoop):
         return future
 
 
-def _run_inline(work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
+def _run_inline[T](work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
     del name
     future: asyncio.Future[T | Exception] = asyncio.get_running_loop().create_future()
     try:
@@ -37,7 +35,7 @@ def _run_inline(work: Callable[[], T], name: str) -> asyncio.Future[T | Exceptio
     return future
 
 
-async def _run_and_clean_up(work: Coroutine[Any, Any, T]) -> T:
+async def _run_and_clean_up[T](work: Coroutine[Any, Any, T]) -> T:
     """Run `work`, and then clean up the tasks that it leaves behind."""
     try:
         return await work
@@ -50,7 +48,7 @@ async def _run_and_clean_up(work: Coroutine[Any, Any, T]) -> T:
         await asyncio.get_running_loop().shutdown_asyncgens()
 
 
-def run_virtual(work: Coroutine[Any, Any, T], monkeypatch: pytest.MonkeyPatch) -> T:
+def run_virtual[T](work: Coroutine[Any, Any, T], monkeypatch: pytest.MonkeyPatch) -> T:
     """Run `work` on simulated time and return its result."""
     loop = _InlineLoop()
     try:

@@ -7,17 +7,15 @@ import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from types import TracebackType
-from typing import Final, Generic, Self, TypeVar
+from typing import Final, Self
 
 from tests.support.patience import patient
-
-T = TypeVar("T")
 
 PERIOD_S: Final = 0.1
 
 
 @dataclass(frozen=True, slots=True)
-class PollResponse(Generic[T]):
+class PollResponse[T]:
     """One server's response."""
 
     at: float
@@ -26,7 +24,7 @@ class PollResponse(Generic[T]):
     who: str
 
 
-class ServerPoller(Generic[T]):
+class ServerPoller[T]:
     """Polls each server ten times per second. A server that hangs does not delay the others."""
 
     def __init__(self, ask: Mapping[str, Callable[[], T | None]], *, period_s: float = PERIOD_S) -> None:

@@ -36,7 +36,7 @@ class Commit:
         self._repository = repository
         try:
             found = self._git("rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}")
-        except (OSError, subprocess.CalledProcessError):
+        except OSError, subprocess.CalledProcessError:
             raise UnavailableCommitError(f"needs git and a clone that contains commit {name}") from None
         self.id = found.decode().strip()
         self._directory = repository / ".commits" / self.id[:12]

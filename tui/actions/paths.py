@@ -91,9 +91,9 @@ def visitor_zone(path: str) -> tzinfo | None:
     values = parse_qs(path.partition("?")[2])
     try:
         return ZoneInfo(values["zone"][0])
-    except (KeyError, ValueError, OSError):
+    except KeyError, ValueError, OSError:
         pass
     try:
         return timezone(timedelta(minutes=int(values["offset"][0])))
-    except (KeyError, ValueError, OverflowError):
+    except KeyError, ValueError, OverflowError:
         return None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import field
-from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from ktui.frozen import frozen
 
@@ -36,9 +36,6 @@ class Resource:
         return {}
 
 
-ResourceT = TypeVar("ResourceT", bound=Resource)
-
-
 @frozen
 class Selection:
     """The topics, partitions or other resource that a command applies to.
@@ -65,11 +62,11 @@ class Selection:
         """Return the first selected topic, or None."""
         return self.topics[0] if self.topics else None
 
-    def resource_as(self, kind: type[ResourceT]) -> ResourceT | None:
+    def resource_as[ResourceT: Resource](self, kind: type[ResourceT]) -> ResourceT | None:
         """Return the selected resource if it is an instance of `kind`, or None otherwise."""
         return self.resource if isinstance(self.resource, kind) else None
 
-    def resources_as(self, kind: type[ResourceT]) -> tuple[ResourceT, ...]:
+    def resources_as[ResourceT: Resource](self, kind: type[ResourceT]) -> tuple[ResourceT, ...]:
         """Return the marked resources, or else the selected one, as far as they are instances of `kind`."""
         return tuple(resource for resource in self.marked or (self.resource,) if isinstance(resource, kind))
 

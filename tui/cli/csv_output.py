@@ -5,14 +5,12 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import wraps
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 
-R = TypeVar("R")
 
-
-def csv_option(command: Callable[..., R]) -> Callable[..., R]:
+def csv_option[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add `--csv` to a command that also has `--json`, and pass it as `as_csv`."""
 
     @wraps(command)

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final, TypeVar
+from typing import Final
 
 import click
-
-R = TypeVar("R")
 
 LEVELS: Final = ("debug", "info", "warning", "error")
 
@@ -28,7 +26,7 @@ LOG_OPTIONS: Final = (
 )
 
 
-def log_options(command: Callable[..., R]) -> Callable[..., R]:
+def log_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add the logging options to a command that does not connect to a cluster."""
     for option in reversed(LOG_OPTIONS):
         command = option(command)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable
 from functools import reduce, wraps
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import click
 from click.core import ParameterSource
@@ -21,8 +21,6 @@ if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
 
     from ktui.adapters.client.connections.config import ConnectionConfig
-
-R = TypeVar("R")
 
 
 def complete_profile_lazily(
@@ -190,7 +188,7 @@ _CONNECTION_PARAMS: Final = frozenset({
 })  # fmt: skip
 
 
-def connection_options(command: Callable[..., R]) -> Callable[..., R]:
+def connection_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add the connection options to a command, and pass them to it as a single `target` keyword argument.
 
     An option before the command name applies unless it is also given after the name.
@@ -235,7 +233,7 @@ def _reject_other_meanings(context: click.Context) -> None:
             check_short_option(context, flag, value)
 
 
-def _run_change(command: Callable[..., R], target: ConnectionConfig, given: dict[str, Any]) -> R:
+def _run_change[R](command: Callable[..., R], target: ConnectionConfig, given: dict[str, Any]) -> R:
     """Call a command that can make changes, with the profiles that may guard its cluster."""
     from ktui.tui.cli.change_report import current_report, reporting_changes
     from ktui.tui.cli.guarded_clusters import with_known_profiles
@@ -258,12 +256,12 @@ def _pop_dry_run(context: click.Context, given: dict[str, Any]) -> bool:
     return is_dry_run
 
 
-def add_connection_options(command: Callable[..., R]) -> Callable[..., R]:
+def add_connection_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add the connection options to a command as separate parameters, without building a target."""
     return with_options(*_OPTIONS)(command)
 
 
-def with_options(*options: Callable[[Any], Any]) -> Callable[[Callable[..., R]], Callable[..., R]]:
+def with_options[R](*options: Callable[[Any], Any]) -> Callable[[Callable[..., R]], Callable[..., R]]:
     """Combine several click options into one decorator. The help lists them in the given order."""
     return lambda command: reduce(lambda inner, option: option(inner), reversed(options), command)
 

@@ -53,7 +53,7 @@ def has_reader() -> bool:
         fd = sys.stdout.fileno()
         if not (stat.S_ISFIFO(os.fstat(fd).st_mode) or stat.S_ISSOCK(os.fstat(fd).st_mode)):
             return True
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return True
     poll = select.poll()
     poll.register(fd, select.POLLHUP)  # macOS reports only the requested events.

@@ -52,7 +52,7 @@ def saved_names(target: ConnectionConfig, kind: Kind) -> list[str]:
     """Return the names that were saved last for this cluster, if any."""
     try:
         lines = _path(target, kind).read_text(encoding="utf-8").split("\n")
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return []
     return [name for name in lines if name and name.isprintable()]
 

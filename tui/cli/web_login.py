@@ -92,7 +92,7 @@ async def _read_form(request: web.Request) -> dict[str, str]:
         return {}
     try:
         return {name: str(value) for name, value in (await request.post()).items()}
-    except (ValueError, LookupError):
+    except ValueError, LookupError:
         return {}
 
 

@@ -83,7 +83,7 @@ def existing_file(text: str) -> Path | None:
     try:
         file = Path(name).expanduser()
         return file if file.is_file() else None
-    except (OSError, RuntimeError, ValueError):
+    except OSError, RuntimeError, ValueError:
         return None
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.recordings.samples.brokers import SampleBrokers
@@ -16,8 +16,6 @@ if TYPE_CHECKING:
     from ktui.adapters.groups.model import GroupDetail
     from ktui.adapters.records.reading.start import TailedCluster
 
-T = TypeVar("T")
-
 
 class DemoRecords:
     """A `RecordSource` for the sample records. They are few, so they are read on the UI's own event loop."""
@@ -25,7 +23,7 @@ class DemoRecords:
     def __init__(self, snapshot: Callable[[], ClusterSnapshot], player: PlayerPort) -> None:
         self._brokers = SampleBrokers(snapshot, lambda: player.playing)
 
-    def submit(self, work: Callable[[TailedCluster], Awaitable[T]]) -> Future[T]:
+    def submit[T](self, work: Callable[[TailedCluster], Awaitable[T]]) -> Future[T]:
         async def run() -> T:
             return await work(self._brokers)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from typing import TYPE_CHECKING, Protocol
 
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.groups.snapshot import GroupInterest
@@ -15,13 +15,11 @@ if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
     from ktui.adapters.records.reading.start import TailedCluster
 
-T = TypeVar("T")
-
 
 class RecordSource(Protocol):
     """The part of a feed that reading records requires."""
 
-    def submit(self, work: Callable[[TailedCluster], Awaitable[T]]) -> Future[T]:
+    def submit[T](self, work: Callable[[TailedCluster], Awaitable[T]]) -> Future[T]:
         """Schedule `work` with the cluster to read from, and return a future for its result."""
 
 
@@ -70,7 +68,7 @@ class FeedPort(Protocol):
     def set_group_interest(self, wanted: GroupInterest) -> None:
         """Set which consumer group data to poll for the current view."""
 
-    def submit(self, work: Callable[[LiveCluster], Awaitable[T]]) -> Future[T]:
+    def submit[T](self, work: Callable[[LiveCluster], Awaitable[T]]) -> Future[T]:
         """Schedule `work` on the feed's thread with the connected cluster, and return a future for its result."""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
 from ktui.adapters.common.concurrency import shielded
@@ -13,10 +13,8 @@ from ktui.tui.console.feed import FeedPort
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
 
-T = TypeVar("T")
 
-
-async def run_on_feed(
+async def run_on_feed[T](
     feed: FeedPort, work: Callable[[LiveCluster], Awaitable[T]], *, purpose: Purpose = Purpose.ESSENTIAL
 ) -> T:
     """Run `work` on the feed's thread and return its result. The work continues even if the caller is cancelled.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
 from ktui.tui.dialogs.host import DialogHost
@@ -13,7 +13,6 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.confirm import ConfirmName, Notice
 from ktui.widgets.text.cells import line
 
-T = TypeVar("T")
 _REDRAW_INTERVAL_S: Final = 0.2
 
 
@@ -62,7 +61,7 @@ class _ProgressDialog(Notice):
             self.set_details((line(self._drawn_status),))
 
 
-async def run_with_progress(
+async def run_with_progress[T](
     app: DialogHost,
     title: str,
     text: str,

@@ -100,7 +100,7 @@ def _masked_cells(batch: DecodedBatch, headers: Sequence[Headers]) -> str | list
         batch.column(part, lambda group: [_is_hidden(group)] * len(group.data)) for part in RecordPart
     )
     # A masked header holds a copy of the value.
-    values = list(map(or_, values, map(ne, headers, stored)))
+    values = list(map(or_, values, map(ne, headers, stored, strict=False), strict=False))
     return map_distinct(_masked_field, list(zip(keys, values, strict=True)))
 
 
@@ -117,7 +117,7 @@ def _decoded_cells(batch: DecodedBatch, decoder: Decoder) -> str | list[str]:
         batch.column(part, partial(_decoded_fields, part, is_stated=decoder.formats.of(part).is_explicit))
         for part in RecordPart
     )
-    return [fields and f', "decoded": {{{fields[2:]}}}' for fields in map(add, keys, values)]
+    return [fields and f', "decoded": {{{fields[2:]}}}' for fields in map(add, keys, values, strict=False)]
 
 
 def _decoded_fields(part: RecordPart, group: ReadingGroup, *, is_stated: bool) -> Sequence[str]:
@@ -152,7 +152,7 @@ def _schema_fields(part: RecordPart, group: ReadingGroup, reading: DecodedText) 
         except RecursionError:
             return _fields(part, not_decoded=reading.note or _TOO_DEEP)
 
-    return list(map(cell, group.data, group.texts))
+    return list(map(cell, group.data, group.texts, strict=False))
 
 
 def _format_fields(part: RecordPart, data: bytes, reading: DecodedText) -> str:
@@ -163,7 +163,7 @@ def _format_fields(part: RecordPart, data: bytes, reading: DecodedText) -> str:
         return ""
     try:
         text = _to_ascii_json(as_json(reading), reading.form)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return _fields(part, not_decoded=f"{_TOO_DEEP} or is not valid JSON")
     return _with_digest(part, data, text, _fields(part, format=reading.format_name))
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable
 from math import inf
-from typing import Final, Generic, Protocol, TypeVar
+from typing import Final, Protocol
 
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.steps import Steps
@@ -12,17 +12,15 @@ from ktui.tui.lists.ordering import have_same_names
 
 RESORT_S: Final = 10.0
 
-Index = TypeVar("Index", bound="ReusableOrder")
-
 
 class ReusableOrder(Protocol):
     """An order of keys that can be applied to newer topic data."""
 
-    def over(self: Index, topics: TopicMap) -> Index:
+    def over[Index: ReusableOrder](self: Index, topics: TopicMap) -> Index:
         """Return the same order applied to newer topic data."""
 
 
-class CachedOrder(Generic[Index]):
+class CachedOrder[Index: "ReusableOrder"]:
     """A cached sort order that keeps rows stable between updates.
 
     It is recomputed when the sort criteria change, when topics are added or removed, or when it is stale.

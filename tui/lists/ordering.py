@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import islice
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.steps import Steps, sorted_in_steps
@@ -16,11 +16,11 @@ _MERGE_THRESHOLD: Final = 2_000
 _BATCH_SIZE: Final = 1_000
 
 NameAndBytes = tuple[str, int]
-Entry = TypeVar("Entry", tuple[int, str], tuple[int, str, int])
-Key = TypeVar("Key", bound=Hashable)
 
 
-def smallest_entries(batches: Iterable[Sequence[Entry]], limit: int | None = LIMIT) -> Steps[list[Entry]]:
+def smallest_entries[Entry: (tuple[int, str], tuple[int, str, int])](
+    batches: Iterable[Sequence[Entry]], limit: int | None = LIMIT
+) -> Steps[list[Entry]]:
     """Incrementally find the `limit` smallest entries in the batches, and return them sorted as tuples.
 
     If `limit` is None, return all entries.
@@ -38,7 +38,9 @@ def smallest_entries(batches: Iterable[Sequence[Entry]], limit: int | None = LIM
     return _merge_smallest(smallest, pending, limit)
 
 
-def _merge_smallest(smallest: list[Entry], pending: list[Entry], limit: int) -> list[Entry]:
+def _merge_smallest[Entry: (tuple[int, str], tuple[int, str, int])](
+    smallest: list[Entry], pending: list[Entry], limit: int
+) -> list[Entry]:
     """Merge the pending entries into the sorted list in place, and keep only the `limit` smallest."""
     if len(smallest) == limit:
         last = smallest[-1]
@@ -50,7 +52,7 @@ def _merge_smallest(smallest: list[Entry], pending: list[Entry], limit: int) -> 
     return smallest
 
 
-class KeyOrder(Generic[Key]):
+class KeyOrder[Key: Hashable]:
     """A fixed sequence of keys with a lazily built index from key to row."""
 
     def __init__(self, keys: Sequence[Key]) -> None:

@@ -64,5 +64,10 @@ def unhealthy_partition_indexes(topic: Topic) -> Iterator[int]:
 def out_of_sync_counts(topic: Topic) -> list[int]:
     """Return the number of out-of-sync replicas for each partition of the topic."""
     return list(
-        map(_out_of_sync_count, column(topic.table, Column.REPLICAS), column(topic.table, Column.ISR))
+        map(
+            _out_of_sync_count,
+            column(topic.table, Column.REPLICAS),
+            column(topic.table, Column.ISR),
+            strict=False,
+        )
     )

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from typing import Final, Generic, TypeVar, cast
+from typing import Final, cast
 
 from textual.widget import Widget
 
@@ -15,7 +15,6 @@ from ktui.adapters.common.steps import Steps
 from ktui.tui.lists.slices import SlicedRun
 from ktui.widgets.output.ordered_keys import OrderedKeysApp
 
-T = TypeVar("T")
 _PAUSE_S: Final = 0.001
 _PAUSE_AFTER_INPUT_S: Final = 0.025
 
@@ -41,7 +40,7 @@ class InputPriority:
             self._seen = self._input_count
             await asyncio.sleep(_PAUSE_AFTER_INPUT_S)
 
-    async def run(self, steps: Steps[T]) -> T:
+    async def run[T](self, steps: Steps[T]) -> T:
         """Run steps to their end in time slices, and return their result."""
         run = SlicedRun(steps)
         while not run.run_slice():
@@ -49,7 +48,7 @@ class InputPriority:
         return cast(T, run.result)
 
 
-class IncrementalRebuilder(Generic[T]):
+class IncrementalRebuilder[T]:
     """A runner that recomputes a view's content in time slices and displays the result.
 
     `make` returns the steps for the current state, and `show` receives the result. Repeated requests are

@@ -113,7 +113,7 @@ def _read_from_prompt(table: ConfigTable, name: str, value: Any) -> str:
     prompt = value if isinstance(value, str) and value else f"{'.'.join((*table.path, name))}: "
     try:
         secret = getpass.getpass(prompt)
-    except (EOFError, KeyboardInterrupt):
+    except EOFError, KeyboardInterrupt:
         raise ConfigError("no secret was entered") from None
     if len(secret.encode("utf-8", "surrogateescape")) >= MAX_CANONICAL_BYTES:
         raise table.error(

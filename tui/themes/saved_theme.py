@@ -23,7 +23,7 @@ def read_saved_theme() -> str | None:
     """Return the saved name, which may not be a known theme, or None if there is none or it cannot be read."""
     try:
         return read_text(_path()).strip()
-    except (OSError, ConfigError):
+    except OSError, ConfigError:
         return None
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeVar
 
 from textual.filter import LineFilter
 from textual.scrollbar import ScrollBar, ScrollBarRender
@@ -18,10 +17,8 @@ from ktui.tui.tty.charset import Charset
 from ktui.widgets.text.ascii_fallback import AsciiFilter, AsciiScrollBar
 from ktui.widgets.text.ascii_symbols import REPLACED_SYMBOLS
 
-Result = TypeVar("Result")
 
-
-class ThemedApp(BaseApp[Result]):
+class ThemedApp[Result](BaseApp[Result]):
     """An application that applies the configured theme and character set.
 
     Text from a cluster is escaped if the terminal cannot display it, or if it could be mistaken for one of

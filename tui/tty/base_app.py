@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager
 from selectors import DefaultSelector, SelectorKey
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from textual import events
 from textual.app import App
@@ -20,8 +20,6 @@ from ktui.tui.tty.tmux import copy_through_tmux
 from ktui.widgets.output.ordered_keys import InputEvent, OrderedKeysApp
 from ktui.widgets.output.pointer import AimedEvent
 
-Result = TypeVar("Result")
-
 if TYPE_CHECKING:
     from ktui.widgets.output.flow_control import FlowControlledApp
 else:
@@ -30,7 +28,7 @@ else:
         from ktui.widgets.output.flow_control import FlowControlledApp
     except ImportError:
 
-        class FlowControlledApp(App[Result]):
+        class FlowControlledApp[Result](App[Result]):
             """A substitute that leaves drawing to Textual."""
 
             def redraw_screen(self) -> None:
@@ -41,7 +39,7 @@ _TEXTUAL_ERROR_CODE: Final = 1
 """Textual's exit code for an uncaught error. ktui uses other codes."""
 
 
-class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
+class BaseApp[Result](OrderedKeysApp[Result], FlowControlledApp[Result]):
     """The base Textual application, with ordered key handling, a custom driver and crashes that leak no data."""
 
     def __init__(

@@ -120,7 +120,7 @@ class BlockingInputDriver(LinuxDriver):
             return None
         try:
             return XTermParser(self._debug)
-        except (AttributeError, TypeError):
+        except AttributeError, TypeError:
             return None
 
     def _read_keys(self, parser: XTermParser) -> None:

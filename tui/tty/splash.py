@@ -77,7 +77,7 @@ def _can_encode(encoding: str, text: str) -> bool:
     """Return whether the encoding can represent the text."""
     try:
         text.encode(encoding)
-    except (UnicodeEncodeError, LookupError):
+    except UnicodeEncodeError, LookupError:
         return False
     return True
 

@@ -203,7 +203,7 @@ def leave(code: int, feed: Stoppable | None = None) -> NoReturn:
     for stream in (sys.stdout, sys.stderr):
         try:
             stream.flush()
-        except (OSError, ValueError):
+        except OSError, ValueError:
             continue
     _exit(code)
 

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from functools import partial
-from typing import TYPE_CHECKING, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
@@ -19,12 +19,11 @@ from ktui.tui.console.state import ConsoleState
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
 
-T = TypeVar("T")
 MAX_RETRY_INTERVAL_S: Final = 10.0
 """The longest wait before a failed request is retried, regardless of its normal period."""
 
 
-class PeriodicReader(Generic[T]):
+class PeriodicReader[T]:
     """A cache for the result of one request, which is repeated when the owning view finds it out of date.
 
     `value` holds the last successful result. `error` holds the error of the last request, or None if it

@@ -248,7 +248,7 @@ def _value_ticks(data: ChartData, shown: Sequence[Sequence[Polyline]], height: i
     values = [float(value) for segments in shown for segment in segments for _, value in segment]
     max_ticks = max(2, (height - AXIS_LINES) // ROWS_PER_MARK + 1)
     marks = value_axis_ticks(min(values), max(values), max_ticks)
-    return list(map(AxisTick, marks, value_axis_labels(marks, data.number)))
+    return list(map(AxisTick, marks, value_axis_labels(marks, data.number), strict=False))
 
 
 def _column_aligned_span(start: float, end: float, columns: int) -> tuple[float, float]:

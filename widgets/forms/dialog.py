@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import Protocol, TypeVar, runtime_checkable
+from typing import Protocol, runtime_checkable
 
 from textual.app import ComposeResult
 from textual.await_complete import AwaitComplete
@@ -16,7 +16,6 @@ from textual.widget import Widget
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.names_in_text import fit_text
 
-Result = TypeVar("Result")
 MIN_BODY_HEIGHT = 2
 WIDE_TERMINAL_COLUMNS = 140
 """The terminal width from which dialogs are wider, unless another widget is to their left."""
@@ -35,7 +34,7 @@ class TitledApp(Protocol):
         """Return a new one-line title bar for a dialog. The application keeps it up to date."""
 
 
-class SafeModalScreen(ModalScreen[Result]):
+class SafeModalScreen[Result](ModalScreen[Result]):
     """A modal screen that dismisses only itself, and only once.
 
     Textual's own `dismiss` pops whichever screen is on top.
@@ -61,7 +60,7 @@ class SafeModalScreen(ModalScreen[Result]):
             self._close_on_top()
 
 
-class Dialog(SafeModalScreen[Result]):
+class Dialog[Result](SafeModalScreen[Result]):
     """A centred modal box whose one scrolling widget gets the height that the others leave free.
 
     The dialog covers the screen, so it repeats the title bar of a `TitledApp`.

@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from functools import partial
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from rich.color import ColorSystem
 from rich.console import COLOR_SYSTEMS, RenderableType
@@ -36,7 +36,6 @@ whole frame.
 CHUNK_DURATION_S: Final = 0.075
 _FRAME_NUMBERS: Final = 40
 """The number of distinct frame numbers. Every supported terminal has at least this many columns."""
-Result = TypeVar("Result")
 EXIT_TIMEOUT_S: Final = 1.5
 """The time to wait on exit for the terminal's last response, which the shell would read as key presses."""
 
@@ -122,7 +121,7 @@ class FrameTracker:
         self._sent.clear()
 
 
-class FlowControlledApp(App[Result]):
+class FlowControlledApp[Result](App[Result]):
     """An app that sends only changed cells, and skips frames while the terminal is behind.
 
     Written output cannot be recalled, so on a slow link seconds of it would queue up ahead of the response to a
@@ -160,7 +159,7 @@ class FlowControlledApp(App[Result]):
             return
         try:
             self._screen_buffer.apply_update(renderable)
-        except (AttributeError, TypeError, ValueError):
+        except AttributeError, TypeError, ValueError:
             # This version of Textual builds frames differently. Send them unmodified from now on.
             self._screen_buffer = None
             self._is_format_supported = False

@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections import deque
-from typing import Final, TypeVar
+from typing import Final
 
 from textual import events
 from textual.app import App
@@ -21,7 +21,6 @@ from textual.message_pump import MessagePump
 
 from ktui.widgets.output.pointer import AimedEvent, PointerEvent, PointerGuard
 
-Result = TypeVar("Result")
 InputEvent = events.Key | events.Paste
 POLL_INTERVAL_S: Final = 0.02
 SETTLE_DELAY_S: Final = 0.05
@@ -38,7 +37,7 @@ LIVENESS_INTERVAL_S: Final = 0.5
 """The interval between checks that a widget is still running while waiting for its queue."""
 
 
-class OrderedKeysApp(App[Result]):
+class OrderedKeysApp[Result](App[Result]):
     """An app that queues each key until the previous one has been fully handled.
 
     Text typed after a key that opens an input therefore always reaches that input.

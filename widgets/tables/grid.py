@@ -39,7 +39,7 @@ class _GridPainter(TablePainter):
         cell = layout[self.cursor_column]
         cuts = [GUTTER + x for x in (first.width, cell.start, cell.start + cell.width)]
         sources = (selected, super().row(row, width, cursor=False)) * 2
-        return Strip.join(map(Strip.crop, sources, (0, *cuts), (*cuts, width)))
+        return Strip.join(map(Strip.crop, sources, (0, *cuts), (*cuts, width), strict=False))
 
 
 class Grid(BigTable):

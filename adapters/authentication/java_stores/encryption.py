@@ -9,14 +9,13 @@ from __future__ import annotations
 import hashlib
 import hmac
 from collections.abc import Callable, Iterator, Mapping
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.authentication.ciphers import decrypt_aes_cbc, decrypt_triple_des_cbc
 from ktui.adapters.authentication.der import INTEGER, SEQUENCE, DerError, Element, parse_der
 from ktui.adapters.authentication.java_stores.model import StoreError, WorkBudget
 from ktui.adapters.authentication.java_stores.rc2 import decrypt_rc2_cbc
 
-T = TypeVar("T")
 _Cipher = tuple[Callable[[bytes, bytes, bytes], bytes], int]
 """A function that decrypts (key, IV, data), and its key length in bytes."""
 
@@ -96,7 +95,7 @@ def verify_mac(mac_data: Element, content: bytes, password: str, budget: WorkBud
     return hmac.compare_digest(hmac.digest(key, content, digest), mac_data[0][1].octets())
 
 
-def _look_up(supported: Mapping[str, T], identifier: Element) -> T:
+def _look_up[T](supported: Mapping[str, T], identifier: Element) -> T:
     """Return the implementation of an algorithm. Raises StoreError if there is none."""
     if (name := identifier.oid()) not in supported:
         raise StoreError(

@@ -16,7 +16,7 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from copy import copy
 from functools import cache, lru_cache
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.authentication.certificate_fields import read_certificate_fields
 from ktui.adapters.authentication.der import SEQUENCE, DerError, parse_der
@@ -36,9 +36,6 @@ from ktui.adapters.authentication.java_stores.pkcs12 import parse_pkcs12
 from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.secret import Secret
 from ktui.frozen import frozen
-
-K = TypeVar("K", bound=Hashable)
-T = TypeVar("T")
 
 _CERTIFICATE_BODY: Final = re.compile(r"BEGIN CERTIFICATE-{5}([^-]*)")
 _MAX_LISTED_ALIASES: Final = 8
@@ -95,7 +92,7 @@ def _reporting_damage() -> Iterator[None]:
         raise StoreError(f"is damaged: {error}") from None
 
 
-def _cached(read: Callable[[K, Secret | None], T]) -> Callable[[K, Secret | None], T]:
+def _cached[K: Hashable, T](read: Callable[[K, Secret | None], T]) -> Callable[[K, Secret | None], T]:
     """Cache a function's results and the StoreErrors that it raises."""
 
     @lru_cache(maxsize=_CACHED_STORES)

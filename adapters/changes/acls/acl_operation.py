@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.changes.acls.acl_fields import ACL_FIELDS, acls_from_values
@@ -31,10 +31,7 @@ class AclChange(Change):
     """All requested ACLs, including those that need no change. It is set during planning."""
 
 
-R = TypeVar("R", bound=AclChange)
-
-
-class AclChangeOperation(Operation[R]):
+class AclChangeOperation[R: AclChange](Operation[R]):
     """The base class of the operations that create and delete ACLs."""
 
     fields = ACL_FIELDS

@@ -9,7 +9,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Mapping
 from functools import partial
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final
 
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
@@ -37,12 +37,11 @@ class ConnectorChange(Change):
     connector: str
 
 
-C = TypeVar("C", bound=ConnectorChange)
 CONNECTOR: Final = Field("connector", "Connector", metavar="NAME", is_needed=True, is_here=True)
 CONFIRM_BY_NAME: Final = ("NAME", "Confirm without a prompt by repeating the connector name.")
 
 
-class ConnectorOperation(Operation[C]):
+class ConnectorOperation[C: ConnectorChange](Operation[C]):
     """The base class for operations on one connector.
 
     The values that a change is built from must include `worker` as well as the fields.

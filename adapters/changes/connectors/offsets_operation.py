@@ -6,7 +6,7 @@ from abc import abstractmethod
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.changes.connectors.connector_operation import (
     CONFIRM_BY_NAME,
@@ -42,10 +42,7 @@ class ConnectorOffsetsChange(ConnectorChange):
     """All the connector's offsets when the plan was made."""
 
 
-C = TypeVar("C", bound=ConnectorOffsetsChange)
-
-
-class ConnectorOffsetsOperation(ConnectorOperation[C]):
+class ConnectorOffsetsOperation[C: ConnectorOffsetsChange](ConnectorOperation[C]):
     """The base class for operations that change the offsets of a stopped connector."""
 
     confirm_option = CONFIRM_BY_NAME

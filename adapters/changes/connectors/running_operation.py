@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from abc import abstractmethod
 from collections.abc import Callable
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
@@ -15,7 +15,6 @@ from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.connectors.causes import summarize_trace
 from ktui.adapters.connectors.model import RUNNING, TRANSIENT_STATES, Connector
 
-C = TypeVar("C", bound=ConnectorChange)
 _STABLE_FRACTION: Final = 0.2
 """The fraction of the wait for which a state must last to count as settled.
 
@@ -23,7 +22,7 @@ A restarted task may fail again on the same unreadable record.
 """
 
 
-class RunningOperation(ConnectorOperation[C]):
+class RunningOperation[C: ConnectorChange](ConnectorOperation[C]):
     """The base class for operations that wait for a connector's state to settle, and report whether it runs."""
 
     fails = "failed"

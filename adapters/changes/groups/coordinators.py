@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from difflib import get_close_matches
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.known_groups import known_group, remember_groups
@@ -40,7 +40,6 @@ from ktui.adapters.groups.reading import GroupReport, read_groups
 from ktui.adapters.groups.requests.group_offsets import hidden_topics
 from ktui.frozen import frozen
 
-T = TypeVar("T")
 _NO_COORDINATOR: Final = -1
 _NAME_SIMILARITY: Final = 0.75
 ACTIVE_GROUP_CODES: Final = frozenset({
@@ -227,7 +226,7 @@ async def reject_hidden_topics(
         raise AuthorizationError(code, error_code_name(code), text)
 
 
-async def change_group(
+async def change_group[T](
     admin: BrokerAdmin,
     api: ApiKey,
     name: str,
@@ -263,7 +262,7 @@ async def change_group(
     )
 
 
-async def send_to_coordinator(
+async def send_to_coordinator[T](
     admin: BrokerAdmin, api: ApiKey, name: str, send: Send[T], within_s: float, listed: GroupListing | None
 ) -> T:
     """Send a request to the coordinator of a group, which may be a new one. `listed` saves a new listing.
@@ -276,7 +275,7 @@ async def send_to_coordinator(
     return await admin.client.on_coordinator(api, name, send, coordinator=coordinator, within_s=within_s)
 
 
-async def read_from_coordinator(admin: BrokerAdmin, group: GroupListing, send: Send[T]) -> T:
+async def read_from_coordinator[T](admin: BrokerAdmin, group: GroupListing, send: Send[T]) -> T:
     """Send a read request to the coordinator of a listed group."""
     return await admin.client.on_coordinator(
         ApiKey.OFFSET_FETCH, group.name, send, coordinator=group.coordinator

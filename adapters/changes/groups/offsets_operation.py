@@ -6,7 +6,7 @@ from abc import abstractmethod
 from collections.abc import Collection, Mapping
 from dataclasses import field
 from functools import partial
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
@@ -43,10 +43,7 @@ class OffsetsChange(Change):
     """The group during planning. A share group's plan can show later offsets than the stored ones."""
 
 
-O = TypeVar("O", bound=OffsetsChange)  # noqa: E741
-
-
-class OffsetsOperation(Operation[O]):
+class OffsetsOperation[O: OffsetsChange](Operation[O]):
     """The base class of the operations that reset or delete a group's committed offsets."""
 
     done = "changed"

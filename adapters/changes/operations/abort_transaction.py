@@ -251,7 +251,7 @@ async def _require_hanging(
     brokers = (await admin.identity()).brokers
     try:
         producers = await _open_producers(admin, change.topic_partition, LeaderMap([topic]))
-    except (AuthorizationError, WrongClusterError):
+    except AuthorizationError, WrongClusterError:
         raise
     except AdapterError as error:
         raise _not_hanging(change, f"cannot prove that it is hanging: {error}") from error

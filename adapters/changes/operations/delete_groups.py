@@ -114,7 +114,7 @@ class DeleteGroupsOperation(Operation[DeleteGroups]):
             DeleteGroups(tuple(draft.change for draft in drafts if isinstance(draft.change, DeleteGroup))),
             request=f"DeleteGroups: {len(drafts)} groups, one request each",
             undo="not possible. The committed offsets are deleted with the groups.",
-            facts=tuple(map(_plan_line, change.names, drafts)),
+            facts=tuple(map(_plan_line, change.names, drafts, strict=False)),
             warnings=tuple(warning for draft in drafts for warning in draft.warnings),
             receiver="the coordinator of each group",
         )

@@ -121,7 +121,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             if topics[0].backup
             else "Each topic's definition is saved, so you can recreate the topics. The records cannot be "
             "recovered.",
-            facts=tuple(map(_plan_line, topics, impacts)),
+            facts=tuple(map(_plan_line, topics, impacts, strict=False)),
             warnings=tuple(merged_warnings(names, warnings)),
             impact=TopicImpact(
                 sum(impact.partitions or 0 for impact in impacts),

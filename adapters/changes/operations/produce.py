@@ -437,7 +437,7 @@ class _RecordChecks:
             for record in records if self._has_suspects(records) else ():
                 await self._check(record)
                 passed += 1
-        except (ConfigError, RecordTooLargeError, GuardError):
+        except ConfigError, RecordTooLargeError, GuardError:
             await self._put(records[:passed], writer)
             raise
         await self._put(records, writer)
@@ -532,7 +532,7 @@ async def _write_records(
                 await checks.accept(*item)
             else:
                 await checks.write(item, writer)
-    except (ConfigError, RecordTooLargeError, GuardError):
+    except ConfigError, RecordTooLargeError, GuardError:
         await writer.flush()
         raise
     await writer.flush()

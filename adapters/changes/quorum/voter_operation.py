@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from abc import abstractmethod
 from collections.abc import Awaitable, Mapping
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final
 
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
@@ -58,9 +58,6 @@ class VoterChange(Change):
     state: QuorumState | Unknown = UNKNOWN
 
 
-V = TypeVar("V", bound=VoterChange)
-
-
 def parse_directory_id(text: str, now: FieldTimeContext) -> str:
     """Return the text. Raises ValueError unless it has the form of a directory ID."""
     del now
@@ -69,7 +66,7 @@ def parse_directory_id(text: str, now: FieldTimeContext) -> str:
     return text
 
 
-class VoterOperation(Operation[V]):
+class VoterOperation[V: VoterChange](Operation[V]):
     """An operation that adds or removes one voter."""
 
     leaves_voter: ClassVar[bool]

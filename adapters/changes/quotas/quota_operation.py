@@ -6,7 +6,7 @@ from abc import abstractmethod
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field
 from functools import partial
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final
 
 from ktui.adapters.acls.model import Quota, quote_if_padded
 from ktui.adapters.acls.quota_limits import BY_KEY, quota_display_name, value_text
@@ -49,10 +49,7 @@ class QuotaChange(Change):
     """All the entity's quotas when the plan was made."""
 
 
-Q = TypeVar("Q", bound=QuotaChange)
-
-
-class QuotaOperation(Operation[Q]):
+class QuotaOperation[Q: QuotaChange](Operation[Q]):
     """The base class for operations that send AlterClientQuotas and read the quotas back to verify."""
 
     supports_validation = True

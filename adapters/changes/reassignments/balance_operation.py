@@ -10,12 +10,13 @@ from typing import Final
 
 from ktui.adapters.changes.change import (
     YES,
+    Change,
     ChangeSubject,
     PermissionRequirement,
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.operation import C, Operation, PlanContext
+from ktui.adapters.changes.operation import Operation, PlanContext
 from ktui.adapters.changes.plan import ChangeStage
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
@@ -43,7 +44,7 @@ _LOW_THROTTLE: Final = 100_000
 """The rate in bytes per second below which the user may have forgotten a unit."""
 
 
-class BalanceOperation(Operation[C]):
+class BalanceOperation[C: Change](Operation[C]):
     """The base class of the operations on a disk balance.
 
     Their subject is the cluster, because a balance can touch thousands of topics. The guards still check each.

@@ -7,7 +7,6 @@ the topic that the subject is named after.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import TypeVar
 
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.operation import Operation
@@ -27,10 +26,7 @@ class SchemaChange(Change):
     """The subject to change, or None for all subjects."""
 
 
-C = TypeVar("C", bound=SchemaChange)
-
-
-class SchemaOperation(Operation[C]):
+class SchemaOperation[C: SchemaChange](Operation[C]):
     """The base class for operations on a schema registry.
 
     The values that a change is built from must include `registry` as well as the fields.

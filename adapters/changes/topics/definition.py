@@ -142,7 +142,7 @@ def _saved_files(directory: Path, name: str | None, cluster_id: str | None) -> I
         try:
             document = _read_json_object(path)
             is_wanted = document["cluster_id"] == cluster_id and name in (None, document["name"])
-        except (ConfigError, KeyError):
+        except ConfigError, KeyError:
             if name is not None and re.match(rf"{re.escape(name)}-\d{{8}}T", path.name):
                 load_definition(path)
             continue

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator, Mapping
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
@@ -16,7 +16,6 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.config_comparison import normalize_config_value
 from ktui.adapters.common.errors import AdapterError
 
-T = TypeVar("T")
 Moves = Mapping[int, Reassignment] | Unknown
 
 
@@ -41,7 +40,7 @@ async def find_differences(
     return [*_layout_differences(change, topic, moves), *_config_differences(change, configs or {})]
 
 
-async def _read(request: Callable[[], Awaitable[T]]) -> T | None:
+async def _read[T](request: Callable[[], Awaitable[T]]) -> T | None:
     """Return the response, or None. The failed plan has cancelled its reads, which can close a shared connection."""
 
     async def with_one_retry() -> T:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Collection, Mapping
 from functools import partial
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final
 
 from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
@@ -52,9 +52,6 @@ class CredentialsChange(Change):
     """The user's current credentials. Set during planning."""
 
 
-C = TypeVar("C", bound=CredentialsChange)
-
-
 def mechanism_options(mechanisms: Collection[str]) -> tuple[str, ...]:
     """Return a `--mechanism` command-line argument for each mechanism."""
     return tuple(word for name in mechanisms for word in ("--mechanism", name))
@@ -71,7 +68,7 @@ async def describe_credentials(admin: BrokerAdmin, user: str) -> Iterations:
     return next((entry.mechanisms for entry in users if entry.name == user), {})
 
 
-class CredentialsOperation(Operation[C]):
+class CredentialsOperation[C: CredentialsChange](Operation[C]):
     """The base class for operations that change SCRAM credentials, with one request per mechanism."""
 
     unknown: ClassVar[str]

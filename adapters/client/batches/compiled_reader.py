@@ -106,7 +106,7 @@ def _check_decompressed_size(compressed: memoryview, batch: RecordBatch) -> None
         decompress(batch.codec, compressed)
     except BatchTooLargeError as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} was skipped: {error}") from error
-    except (ProtocolError, NotSupportedError):
+    except ProtocolError, NotSupportedError:
         return  # The reader reports the error.
 
 

@@ -6,7 +6,7 @@ import asyncio
 import os
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.confirmation.comparison import Comparison, agree, differing_topics
 from ktui.adapters.client.confirmation.model import BrokerView, Confirmation
@@ -21,8 +21,6 @@ from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.concurrency import in_background
 from ktui.adapters.common.errors import AdapterError
-
-T = TypeVar("T")
 
 MAX_TOPICS: Final = 100
 """The number of topics that are worth comparing. A longer list would triple a large download."""
@@ -208,7 +206,7 @@ class MetadataCheck:
             self._pool.choice.prefer(self._pool.endpoint(best.address))
 
 
-async def read_confirmed(
+async def read_confirmed[T](
     pool: LinkPool,
     names: Iterable[str],
     read: Callable[[], Awaitable[T]],

@@ -8,7 +8,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from types import MappingProxyType
-from typing import Final, TypeVar
+from typing import Final
 from weakref import WeakSet
 
 from ktui.adapters.authentication.certificate_validity import CertificateValidity
@@ -41,8 +41,6 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     NotSupportedError,
 )
-
-T = TypeVar("T")
 
 _CLOSE_TIMEOUT_S: Final = 0.2
 _MAX_BROKERS_TRIED: Final = 3
@@ -621,7 +619,7 @@ class AnyLink:
             connect_by = min(_deadline(_ALTERNATIVE_CONNECT_S), (_deadline(0) + call.deadline) / 2)
             try:
                 endpoint = await self._choice.another(self.lane, connect_by, excluded=withheld)
-            except (ConnectError, NoResponseError):
+            except ConnectError, NoResponseError:
                 break
             try:
                 return await self._request_at(endpoint, call)
@@ -641,11 +639,11 @@ class AnyLink:
             return await endpoint.request(self.lane, call)
         except NotSupportedError as error:
             raise NoResponseError(str(error)) from None  # the version was negotiated with another broker
-        except (ConnectError, NoResponseError):
+        except ConnectError, NoResponseError:
             self._choice.mark_failed(self.lane, endpoint)
             raise
 
-    async def _send_with_failover(
+    async def _send_with_failover[T](
         self, deadline: float, send: Callable[[Endpoint, float], Awaitable[T]]
     ) -> T:
         """Call `send` with the preferred endpoint, and once more with a newly chosen one if connecting fails."""
@@ -666,7 +664,7 @@ class AnyLink:
         except NotSupportedError as error:
             # The version was negotiated with the previous broker. During an upgrade, this one may not support it.
             raise NoResponseError(str(error)) from None
-        except (ConnectError, NoResponseError):
+        except ConnectError, NoResponseError:
             self._choice.mark_failed(self.lane, endpoint)
             raise
 

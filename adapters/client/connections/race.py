@@ -4,12 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-async def first_success(
+async def first_success[T](
     attempts: Sequence[Callable[[], Awaitable[T]]],
     expected: type[Exception] | tuple[type[Exception], ...],
     *,
@@ -37,7 +34,7 @@ async def first_success(
     return winner.result()
 
 
-async def _first_to_succeed(
+async def _first_to_succeed[T](
     tasks: list[asyncio.Task[T]],
     waiting: list[Callable[[], Awaitable[T]]],
     expected: type[Exception] | tuple[type[Exception], ...],
@@ -59,12 +56,12 @@ async def _first_to_succeed(
             raise ExceptionGroup("all attempts failed", failures)
 
 
-async def _call(attempt: Callable[[], Awaitable[T]]) -> T:
+async def _call[T](attempt: Callable[[], Awaitable[T]]) -> T:
     """Call and await an attempt, so that an error from the call itself is raised inside the task."""
     return await attempt()
 
 
-async def _cancel_tasks(tasks: Sequence[asyncio.Task[T]], discard: Callable[[T], None]) -> None:
+async def _cancel_tasks[T](tasks: Sequence[asyncio.Task[T]], discard: Callable[[T], None]) -> None:
     """Cancel the tasks, wait for them, and pass the result of any that succeeded to `discard`."""
     for task in tasks:
         task.cancel()

@@ -5,15 +5,15 @@ from __future__ import annotations
 import asyncio
 import socket
 from functools import partial
-from typing import Any, TypeAlias
+from typing import Any
 
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.concurrency import shielded
 
-SockAddr: TypeAlias = tuple[Any, ...]
+type SockAddr = tuple[Any, ...]
 """An address for `socket.connect`. Its shape depends on the address family."""
-ResolvedAddresses: TypeAlias = list[tuple[socket.AddressFamily, SockAddr]]
+type ResolvedAddresses = list[tuple[socket.AddressFamily, SockAddr]]
 
 
 class Resolver:
@@ -26,7 +26,7 @@ class Resolver:
         """Return all socket addresses in the system's order. Raises OSError or UnicodeError if there are none."""
         try:
             return _getaddrinfo(address, socket.AI_NUMERICHOST)
-        except (OSError, UnicodeError):
+        except OSError, UnicodeError:
             pass
         lookup = self._pending.get(address)
         if lookup is None:

@@ -26,7 +26,7 @@ from __future__ import annotations
 
 from collections.abc import Generator
 from dataclasses import field
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.batches.verified import DamageKind
@@ -55,8 +55,7 @@ class Probe(NamedTuple):
     max_bytes: int = _PROBE_BYTES
 
 
-T = TypeVar("T")
-Probing = Generator[Probe, Excerpt, T]
+type Probing[T] = Generator[Probe, Excerpt, T]
 
 
 class Boundary(NamedTuple):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
-from typing import Final, Protocol, TypeAlias, TypeVar, cast
+from typing import Final, Protocol, cast
 
 from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
 from ktui.adapters.client.connections.lane import Lane
@@ -14,9 +14,8 @@ from ktui.adapters.client.connections.pool import AnyLink, BrokerPool, NodeLink
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.common.errors import AdapterError, RequestError
 
-T = TypeVar("T")
-Configs: TypeAlias = Mapping[str, ConfigValue]
-ConfigsByTopic: TypeAlias = Mapping[str, Configs | RequestError]
+type Configs = Mapping[str, ConfigValue]
+type ConfigsByTopic = Mapping[str, Configs | RequestError]
 
 _IS_BYPASSED: Final = ContextVar("bypasses the config reader", default=False)
 
@@ -89,7 +88,9 @@ def from_broker() -> Iterator[None]:
         _IS_BYPASSED.reset(token)
 
 
-def convert_configs(results: ConfigsByTopic, convert: Callable[[Configs], T]) -> dict[str, T | RequestError]:
+def convert_configs[T](
+    results: ConfigsByTopic, convert: Callable[[Configs], T]
+) -> dict[str, T | RequestError]:
     """Convert each topic's configs, and keep the errors. A mapping that topics share is converted once."""
     distinct = {id(result): result for result in results.values()}
     converted = {

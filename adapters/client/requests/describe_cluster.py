@@ -104,7 +104,7 @@ async def _describe_controllers(link: Link) -> Any:
         with unless_denied(link, ApiKey.DESCRIBE_CLUSTER):
             response = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
             raise_for_code(response.error_code)
-    except (NotSupportedError, RequestError):
+    except NotSupportedError, RequestError:
         return None
     return response
 

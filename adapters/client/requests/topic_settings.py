@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import struct
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.codec import ApiKey, negotiate_version
 from ktui.adapters.client.connections.gate.denials import Denials
@@ -28,8 +28,7 @@ from ktui.adapters.client.requests.config_values import (
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import RequestError
 
-S = TypeVar("S")
-_Entry: TypeAlias = tuple[str, str | None, bytes, int, str | None, tuple[ConfigSynonym, ...]]
+type _Entry = tuple[str, str | None, bytes, int, str | None, tuple[ConfigSynonym, ...]]
 """A config's name, value, flags (read-only, source, sensitive), type code, documentation and synonyms."""
 
 API_KEY: Final = 32
@@ -78,7 +77,7 @@ async def fetch_topic_overrides(
     return {**overrides, **refusals}
 
 
-async def fetch_parsed_configs(
+async def fetch_parsed_configs[S](
     link: Link, names: Sequence[str], keys: Sequence[str], parse: Callable[[Mapping[str, str]], S]
 ) -> Mapping[str, S | RequestError]:
     """Return each topic's error, or what `parse` makes of its effective values. Equal values are parsed once."""
@@ -111,7 +110,7 @@ async def fetch_config_values(
     return {**configs, **refusals}
 
 
-async def _describe(
+async def _describe[S](
     link: Link,
     names: Sequence[str],
     keys: Sequence[str] | None,
@@ -182,7 +181,7 @@ def _values(entries: Sequence[_Entry]) -> Mapping[str, ConfigValue]:
     }
 
 
-class _SettingsDecoder(Generic[S]):
+class _SettingsDecoder[S]:
     """A decoder for one DescribeConfigs response, which reuses the result for topics with identical settings."""
 
     def __init__(self, version: int, data: bytes, convert: Callable[[Sequence[_Entry]], S]) -> None:

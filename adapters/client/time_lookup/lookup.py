@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial
 from math import inf
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.link import Link
@@ -43,7 +43,7 @@ MAX_OPTIONAL_SCANS: Final = 1_000
 """The number of partitions whose records a lookup reads at most, unless it must be exact."""
 _MAX_OPTIONAL_BYTES: Final = 64 << 20
 
-_Responses: TypeAlias = dict[TopicPartition, OffsetAndTimestamp | AdapterError | None]
+type _Responses = dict[TopicPartition, OffsetAndTimestamp | AdapterError | None]
 """What ListOffsets returned for each partition, with None for -1."""
 
 

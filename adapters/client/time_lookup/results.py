@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from enum import Enum, auto
-from typing import TypeAlias
 
 from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, Timestamps, TopicPartition
 from ktui.adapters.common.errors import AdapterError
@@ -45,10 +44,10 @@ class UntimedRecordsError(InconclusiveLookupError):
         super().__init__(partition, "its last records have no timestamps")
 
 
-KnownResult: TypeAlias = OffsetAndTimestamp | NoRecord
-TimeResult: TypeAlias = KnownResult | AdapterError
+type KnownResult = OffsetAndTimestamp | NoRecord
+type TimeResult = KnownResult | AdapterError
 """The first record at or after a time, the evidence that there is none, or the reason why that is unknown."""
-Search: TypeAlias = Callable[[Mapping[str, Iterable[int]], Timestamps], Awaitable[OffsetSearch]]
+type Search = Callable[[Mapping[str, Iterable[int]], Timestamps], Awaitable[OffsetSearch]]
 """A function that sends ListOffsets for partitions, which are given as indexes by topic."""
 
 

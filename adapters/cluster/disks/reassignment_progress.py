@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import field
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
@@ -15,7 +15,7 @@ STALLED_AFTER_S: Final = 600.0
 MAX_REPORT_AGE_S: Final = 300.0
 """The age after which a broker's reported sizes count as unknown."""
 
-ReplicaBytes: TypeAlias = Mapping[int, Mapping[str, Mapping[int, int]]]
+type ReplicaBytes = Mapping[int, Mapping[str, Mapping[int, int]]]
 """The replica sizes in bytes, by broker, topic and partition."""
 
 

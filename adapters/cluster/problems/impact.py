@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.problems.replica_deficits import ReplicaDeficit
 
-ImpactField: TypeAlias = Literal[
-    "offline", "refuse_writes", "one_from_refusing", "one_from_offline", "lack_a_copy"
-]
+type ImpactField = Literal["offline", "refuse_writes", "one_from_refusing", "one_from_offline", "lack_a_copy"]
 
 
 def impact_field(deficit: ReplicaDeficit) -> ImpactField:

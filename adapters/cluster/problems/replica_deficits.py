@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import islice
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster.elections import CandidatesByTopic
@@ -39,7 +39,7 @@ class ReplicaDeficit(NamedTuple):
     """The ISR of a partition without a leader. It can be empty where eligible leader replicas are enabled."""
 
 
-DeficitCounts: TypeAlias = Mapping[ReplicaDeficit, int]
+type DeficitCounts = Mapping[ReplicaDeficit, int]
 
 UNWRITABLE_CLASSES: Final = frozenset({PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR})
 """The classes in which some producers cannot write."""

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, 
 from dataclasses import dataclass, field, replace
 from itertools import groupby
 from operator import itemgetter
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.connections.codec import ApiKey
@@ -36,8 +36,6 @@ from ktui.adapters.groups.oneshot import GroupReader, missing_group_error
 from ktui.adapters.groups.reading import GroupReport, read_groups
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.uncommitted import find_uncommitted, may_hold_records
-
-T = TypeVar("T")
 
 UNRESPONSIVE_GRACE_S: Final = 12.0
 """A broker that is unresponsive for less than this time may only be busy or restarting."""
@@ -321,7 +319,7 @@ class GroupInspection:
                 pace.restart()
         return new
 
-    async def _try_request(
+    async def _try_request[T](
         self, state: _PollState, broker: int, request: Awaitable[T], parts: list[TopicPartition] | None = None
     ) -> T | None:
         """Await a request and return its result, or record the failure and return None.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -16,7 +16,6 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.rates.past.time_index import TimeIndex
 
-T = TypeVar("T")
 _RESPONSE_TIMEOUT_S: Final = 5.0
 
 
@@ -104,7 +103,9 @@ class PastEnds:
             key for key in results.keys() - known if not isinstance(results[key], InconclusiveLookupError)
         }
 
-    def _collect_values(self, results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
+    def _collect_values[T](
+        self, results: Mapping[TopicPartition, T | AdapterError]
+    ) -> dict[TopicPartition, T]:
         """Return the successful results, and record the errors of the leaders that failed."""
         for leader, error in self._leaders.first_errors(results).items():
             if not isinstance(error, RequestError):

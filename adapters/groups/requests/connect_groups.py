@@ -34,7 +34,7 @@ def _worker_addresses(group: Any) -> frozenset[str] | None:
         return None
     try:
         return frozenset(_decode_worker_address(bytes(member.member_metadata)) for member in group.members)
-    except (ProtocolError, ValueError):
+    except ProtocolError, ValueError:
         return None
 
 

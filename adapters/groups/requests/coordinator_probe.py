@@ -55,7 +55,7 @@ async def may_probe(link: Link, name: str) -> bool:
             code = (await _request_codes(link, [name])).get(name)
             if code == ErrorCode.GROUP_AUTHORIZATION_FAILED:
                 raise error_for_code(code)
-    except (AuthorizationError, NotSupportedError):
+    except AuthorizationError, NotSupportedError:
         return False
     return code in _BY_CODE
 

@@ -133,7 +133,7 @@ def _decode_leader_and_isr(fields: bytes) -> tuple[int, int]:
     """
     try:
         leader, replicas, isr, *more = read_change_fields(fields, 0, len(fields))
-    except (IndexError, struct.error, ValueError):
+    except IndexError, struct.error, ValueError:
         return _NEEDS_FULL_DECODE
     if replicas is not None or more != [None, None, None]:
         return _NEEDS_FULL_DECODE

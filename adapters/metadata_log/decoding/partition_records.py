@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import struct
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
 from ktui.adapters.cluster.replica_sets import intern_replicas
@@ -29,7 +29,7 @@ _WITH_DIRECTORIES: Final = 1
 MAX_TOPIC_PARTITIONS: Final = 1_000_000
 """The upper bound for a partition index. A higher index means that the record is malformed."""
 
-ChangeFields: TypeAlias = tuple[int | None, int | None, int | None, bool | None, bool | None, bool | None]
+type ChangeFields = tuple[int | None, int | None, int | None, bool | None, bool | None, bool | None]
 """The fields of `PartitionChanged` that follow the topic and partition."""
 
 _MAX_CACHE_ENTRIES: Final = 65_536

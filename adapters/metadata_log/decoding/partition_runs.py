@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import accumulate
 from operator import add, itemgetter
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.client.requests.metadata.tables import ascending
 from ktui.adapters.metadata_log.decoding.partition_records import MAX_TOPIC_PARTITIONS
@@ -33,10 +33,10 @@ _KEY: Final = 2
 """The number of leading bytes, which hold a record's length, by which its shape is looked up."""
 
 
-RecordRun: TypeAlias = tuple[RecordShape, int, int, int]
+type RecordRun = tuple[RecordShape, int, int, int]
 """Consecutive records of one shape: the shape, the start and end positions, and the record count."""
 
-PositionedRun: TypeAlias = tuple[int, PartitionRun | bytes]
+type PositionedRun = tuple[int, PartitionRun | bytes]
 """A position in a run's first record, used for sorting, and the decoded run or its raw bytes."""
 
 
@@ -114,14 +114,14 @@ class PartitionRunDecoder:
         numbers = memoryview(indexes).cast("i")
         starts = [0, *accumulate(sizes)]
         lowest = [numbers[start] for start in starts[:-1]]
-        is_possible = min(lowest) >= 0 and max(map(add, lowest, sizes)) <= MAX_TOPIC_PARTITIONS
-        if not (is_possible and indexes == b"".join(map(ascending, sizes, lowest))):
+        is_possible = min(lowest) >= 0 and max(map(add, lowest, sizes, strict=False)) <= MAX_TOPIC_PARTITIONS
+        if not (is_possible and indexes == b"".join(map(ascending, sizes, lowest, strict=False))):
             return self._bisect(runs)
         tables = [
             b"".join([column[_INT * start : _INT * (start + size)] for column in table])
             for start, size in zip(starts, sizes, strict=False)
         ]
-        return list(zip(positions, map(PartitionRun, ids, lowest, tables), strict=True))
+        return list(zip(positions, map(PartitionRun, ids, lowest, tables, strict=False), strict=True))
 
     def _bisect(self, runs: Sequence[RecordRun]) -> list[PositionedRun]:
         """Decode each half of the runs separately to isolate an irregular record, or return a few rows as raw bytes."""

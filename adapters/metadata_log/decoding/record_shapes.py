@@ -8,7 +8,7 @@ from functools import lru_cache
 from io import BytesIO
 from itertools import pairwise
 from operator import itemgetter
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.requests.metadata.tables import big_endian_column
 from ktui.adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, intern_replica_column
@@ -214,9 +214,9 @@ def _padding_structs(narrow: str, wide: str, rows: int) -> tuple[struct.Struct, 
     return struct.Struct(narrow * rows), struct.Struct(wide * rows)
 
 
-ShapedRows: TypeAlias = tuple[RecordShape, int]
+type ShapedRows = tuple[RecordShape, int]
 """A record shape and the number of consecutive records that have it."""
-_Counts: TypeAlias = tuple[int, int, int]
+type _Counts = tuple[int, int, int]
 """The numbers of replicas, in-sync replicas and directories. The last is -1 if the record version has no directories.
 """
 _form: Final = lru_cache(maxsize=256)(RowLayout)

@@ -41,7 +41,8 @@ class StepCounts(NamedTuple):
 
     def plus(self, other: StepCounts) -> StepCounts:
         return StepCounts(
-            list(map(add, self.messages, other.messages)), list(map(or_, self.doubts, other.doubts))
+            list(map(add, self.messages, other.messages, strict=False)),
+            list(map(or_, self.doubts, other.doubts, strict=False)),
         )
 
 

@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
 from functools import cached_property
-from typing import Final, TypeVar
+from typing import Final
 from urllib.parse import urlsplit
 
 from ktui.adapters.authentication.security import TlsSettings
@@ -27,8 +27,6 @@ from ktui.adapters.rates.exact import BrokerCounters, ExactRates
 from ktui.adapters.rates.metrics_text import full_jolokia_request, parse_jolokia, parse_prometheus
 from ktui.adapters.tunnels.redaction import redact_url_credentials
 from ktui.adapters.tunnels.tunnel import Tunnel
-
-T = TypeVar("T")
 
 TIMEOUT_S: Final = 60.0
 """The time limit for a scrape. The JMX exporter can be very slow on a broker with many partitions."""
@@ -111,7 +109,7 @@ class MetricsEndpoint:
         self._in_flight = None
         return self._unwrap(outcome)
 
-    async def fetch_parsed(self, jolokia_body: bytes, parse: Callable[[str], T]) -> T:
+    async def fetch_parsed[T](self, jolokia_body: bytes, parse: Callable[[str], T]) -> T:
         """Return other metrics than the counters, parsed in a thread. Raises NoResponseError like `fetch`."""
         reading = start(lambda: parse(self._request_text(jolokia_body)), f"metrics of {_shown(self._url)}")
         await asyncio.wait([reading], timeout=TIMEOUT_S)
@@ -138,7 +136,7 @@ class MetricsEndpoint:
             body = self._client.request(rest, headers={"Accept": "text/plain"})
         return body.decode(errors="replace")
 
-    def _unwrap(self, outcome: T | Exception) -> T:
+    def _unwrap[T](self, outcome: T | Exception) -> T:
         """Return a thread's result, or raise its exception as an AdapterError."""
         if isinstance(outcome, AdapterError):
             raise outcome

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
 from ktui.adapters.cluster.partitions import partitions_by_leader
@@ -12,7 +12,6 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest
 
-T = TypeVar("T")
 _CLOCK_CHECK_INTERVAL: Final = 32
 """The number of entries processed between checks of the time slice."""
 
@@ -30,7 +29,7 @@ def build_offset_requests(topics: Iterable[Topic]) -> Steps[dict[int, list[Leade
     return requests
 
 
-def batch_by_leader(
+def batch_by_leader[T](
     parts: Iterable[tuple[int, T, Sequence[int]]],
 ) -> Steps[list[tuple[int, list[tuple[T, Sequence[int]]]]]]:
     """Pack (leader, topic, indexes) entries into as few per-leader batches as possible, yielding to the event loop.

@@ -9,14 +9,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.common.gc_tuning import CONSOLE_MIN_OBJECTS_TO_FREEZE, freeze_allocations
 from ktui.adapters.recordings.json_codec import Plain
 from ktui.adapters.recordings.payload import Blobs, blob_appender
 
-T = TypeVar("T")
 Pieces = list[Any]
 
 
@@ -28,7 +27,7 @@ class _EncodedItem(NamedTuple):
     blob: bytes
 
 
-class ListWriter(Generic[T]):
+class ListWriter[T]:
     """An encoder that writes each version of a list as a delta from the previous version."""
 
     def __init__(self, key: Callable[[T], str], write: Callable[[T], Plain]) -> None:
@@ -77,7 +76,7 @@ def _append_reference(pieces: Pieces, index: int) -> None:
         pieces.append([index, 1])
 
 
-class ListReader(Generic[T]):
+class ListReader[T]:
     """A decoder that rebuilds a list from deltas and decodes its items lazily."""
 
     def __init__(self, read: Callable[[Plain], T]) -> None:
@@ -121,5 +120,5 @@ class ListReader(Generic[T]):
         """Decode one item, or return None if that fails."""
         try:
             return self._read(json.loads(blob))
-        except (ProtocolError, TypeError, ValueError, LookupError, AttributeError, RecursionError):
+        except ProtocolError, TypeError, ValueError, LookupError, AttributeError, RecursionError:
             return None

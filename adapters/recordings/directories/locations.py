@@ -62,6 +62,6 @@ def locate_recordings(name: str, parent: Path | None = None) -> Path | None:
             found += [(newest.at, directory) for newest in list_recordings(directory)[-1:]]
         except PermissionError:
             found.append((0, directory))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             continue
     return max(found)[1] if found else None

@@ -81,7 +81,7 @@ def _defines_type(text: str, name: str) -> bool:
     """Return whether the schema text defines a type with this full name."""
     try:
         return name in _defined_names(json.loads(text), "")
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
 
 

@@ -171,7 +171,7 @@ def _read_big_decimal(data: bytes, _: Content) -> object:
     try:
         doubled, start = uvarint(data, 0)
         scale, end = uvarint(data, start + doubled // 2)
-    except (IndexError, ValueError):
+    except IndexError, ValueError:
         return data
     if not doubled or doubled % 2 or end != len(data) or len(data) * 5 // 2 > _MAX_DIGITS:
         return data
@@ -210,7 +210,7 @@ def _read_date(days: int, _: Content) -> object:
     """Format days since the epoch as an ISO date, or return the number if it is out of range."""
     try:
         return str(date.fromordinal(_EPOCH_DAY + days))
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return days
 
 

@@ -118,7 +118,7 @@ def _needle(node: Content, value: str) -> bytes | None:
     if node.get("logicalType") == f"{PRIVATE_PREFIX}decimal" and (decimal := logical_type(node)):
         try:
             data: Any = decimal.write(value, node)
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             return b""
         return bytes(data.lstrip(b"\0\xff"))  # Writers differ in how far they extend the sign.
     if node.get("logicalType", _NAMED) != _NAMED or kind == "double":

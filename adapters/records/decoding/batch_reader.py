@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from itertools import compress
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
 from ktui.adapters.common.columns import group_indexes, pick, scatter
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart
@@ -18,7 +18,6 @@ from ktui.adapters.records.decoding.read_plan import Route
 from ktui.adapters.records.lazy_records import MixedRecords
 from ktui.adapters.records.record import Record
 
-T = TypeVar("T")
 BOTH_PARTS: Final = tuple(RecordPart)
 _MAX_DECODED_CHARACTERS: Final = 1 << 20
 """The size at which a batch ends early. Its stored size is no guide, because a small value can decompress to MiB."""
@@ -48,7 +47,7 @@ class DecodedBatch(NamedTuple):
     records: MixedRecords
     groups: Mapping[RecordPart, Sequence[ReadingGroup]]
 
-    def column(self, part: RecordPart, convert: Callable[[ReadingGroup], Sequence[T]]) -> Sequence[T]:
+    def column[T](self, part: RecordPart, convert: Callable[[ReadingGroup], Sequence[T]]) -> Sequence[T]:
         """Convert each group to one cell for each of its records, and return the cells in the order of the records."""
         return scatter([(group.indexes, convert(group)) for group in self.groups[part]])
 

@@ -113,7 +113,7 @@ class DecoderProcess:
         try:
             if batch:
                 self._run(batch, outputs)
-        except (DecoderCommandError, OSError):
+        except DecoderCommandError, OSError:
             self.stop()
             return {}
         return outputs
@@ -232,10 +232,10 @@ def _parse_response(line: bytearray) -> str:
     try:
         if output := line.decode("utf-8-sig").strip():
             parse_json_last_wins(output)
-    except (json.JSONDecodeError, UnicodeDecodeError):
+    except json.JSONDecodeError, UnicodeDecodeError:
         # After a log line, each record would get the response to the previous one.
         raise DecoderCommandError("wrote a line that is not JSON; it must log to standard error") from None
-    except (ValueError, RecursionError):  # The JSON contains NaN, or is nested too deeply.
+    except ValueError, RecursionError:  # The JSON contains NaN, or is nested too deeply.
         return UNDECODED
     return output
 

@@ -23,6 +23,6 @@ def unwrap_envelope(reading: DecodedText) -> DecodedText:
             case {"schema": None | {"type": str()} as schema, "payload": payload, **rest} if not rest:
                 text = dump_exact_json(convert(payload, schema, read_logical))
                 return replace(reading, text=text, form=TextForm.CONNECT)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         pass
     return reading

@@ -43,7 +43,7 @@ def convert(value: Any, schema: Any, conversion: Conversion) -> Any:
         if schema.get("name") in LOGICAL_NAMES:
             return conversion(value, schema)
         return _convert_members(value, schema, conversion)
-    except (ValueError, TypeError, LookupError, ArithmeticError):
+    except ValueError, TypeError, LookupError, ArithmeticError:
         return value
 
 

@@ -205,7 +205,9 @@ def _is_new_hash(sample: FormatSample, key: bytes) -> bool:
     # .NET stores the version one byte later.
     is_uuid = len(key) == 16 and key[8] >> 6 == 0b10 and (1 <= key[6] >> 4 <= 8 or key[7] >> 4 == 4)
     peers = (each for each in sample.hashes if len(each) == len(key))
-    return not is_uuid and all(key[0] != each[0] and sum(map(eq, key, each)) < 2 for each in peers)
+    return not is_uuid and all(
+        key[0] != each[0] and sum(map(eq, key, each, strict=False)) < 2 for each in peers
+    )
 
 
 def _with_example(sample: FormatSample, kind: _Kind, data: bytes) -> FormatSample:

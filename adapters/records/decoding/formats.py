@@ -172,7 +172,7 @@ def _read_json(data: bytes) -> DecodedText | None:
     try:
         text = data.decode("utf-8-sig")
         parse_json_last_wins(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return DecodedText(text, TextForm.JSON)
 

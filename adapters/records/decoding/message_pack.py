@@ -18,7 +18,7 @@ def msgpack_to_json(data: bytes) -> str:
         validator.skip()
         content = _to_json(msgpack.unpackb(data, strict_map_key=False, use_list=False))
         return json.dumps(content, ensure_ascii=False, separators=(",", ":"))
-    except (ValueError, TypeError, OverflowError, RecursionError, msgpack.UnpackException):
+    except ValueError, TypeError, OverflowError, RecursionError, msgpack.UnpackException:
         raise ValueError("not valid MessagePack") from None
 
 

@@ -124,7 +124,7 @@ def decode_position(key: bytes, value: bytes) -> Position | None:
         position = Position(
             source["cluster"], source["topic"], source["partition"], json.loads(value)["offset"], connector
         )
-    except (ValueError, LookupError, TypeError, RecursionError):
+    except ValueError, LookupError, TypeError, RecursionError:
         return None
     return position if tuple(map(type, position)) == (str, str, int, int, str) else None
 
@@ -135,7 +135,7 @@ def decode_failure(key: bytes, value: bytes) -> FailedTask | None:
         found = _STATUS_KEY.fullmatch(key.decode())
         if found is None or (status := json.loads(value))["state"] != "FAILED":
             return None
-    except (ValueError, LookupError, TypeError, RecursionError):
+    except ValueError, LookupError, TypeError, RecursionError:
         return None
     error = str(status.get("trace") or "no stack trace").rpartition(_CAUSE)[2].partition("\n")[0].strip()
     return FailedTask(found[1] or found[3], int(found[2]) if found[2] else None, error)

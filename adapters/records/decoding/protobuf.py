@@ -77,7 +77,8 @@ def create_reader(schema: Schema) -> SchemaReader:
     def read_many(payloads: Sequence[bytes]) -> DecodedPayloads:
         contents = list(map(parse, payloads))
         texts = dump_all(contents)
-        return DecodedPayloads(texts, [(type(each), _discard_unknown_fields(each)) for each in contents])
+        kinds = [(each.__class__, _discard_unknown_fields(each)) for each in contents]
+        return DecodedPayloads(texts, kinds)
 
     reader = SchemaReader(
         lambda payload: dump_all([parse(payload)])[0],

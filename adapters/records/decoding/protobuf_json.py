@@ -99,7 +99,7 @@ class ProtobufJsonWriter:
         try:
             descriptor = self._pool.FindMessageTypeByName(packed.type_url.rpartition("/")[2])
             content = message_factory.GetMessageClass(descriptor).FromString(packed.value)
-        except (KeyError, message.DecodeError):
+        except KeyError, message.DecodeError:
             return {**named, "value": b64encode(packed.value).decode()}
         inner = self._convert_leniently(content)
         return {

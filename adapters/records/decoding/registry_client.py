@@ -174,7 +174,7 @@ class RegistryClient:
             guid = response.get("guid")
             rules = tuple(_producer_rules(response.get("ruleSet") or {}))
             return LatestVersion(int(response["id"]), None if guid is None else UUID(guid), rules)
-        except (LookupError, TypeError, ValueError, AttributeError):
+        except LookupError, TypeError, ValueError, AttributeError:
             raise RegistryError("the registry's response contains no schema ID") from None
 
     def _fetch_schema(
@@ -237,7 +237,7 @@ class RegistryClient:
             raise _convert_http_error(
                 what, path + query_string, error, is_change=method not in (None, "GET")
             ) from None
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise RegistryResponseLostError("the registry's response is not valid JSON") from None
 
     def _send_with_failover(self, path: str, data: bytes | None, method: str | None) -> bytes:
@@ -285,7 +285,7 @@ def _convert_http_error(what: str, path: str, error: HttpError, *, is_change: bo
         response = json.loads(error.body)
         code = response.get("error_code")
         message = str(response.get("message") or "")
-    except (ValueError, RecursionError, AttributeError):
+    except ValueError, RecursionError, AttributeError:
         code = None
         message = ""
     if is_change and error.outcome is Outcome.UNKNOWN:

@@ -169,7 +169,7 @@ class _AvroConverter:
             return convert_type(self, node, content, path)
         try:
             return convert_type(self, node, logical.write(content, node), path)
-        except (ValueError, TypeError, OverflowError):
+        except ValueError, TypeError, OverflowError:
             limits = (
                 f" with precision {node['precision']} and scale {node.get('scale', 0)},"
                 if "precision" in node

@@ -173,7 +173,7 @@ def _may_display(shown: object, stored: object) -> bool:
                 _may_display(shown[name], stored[name]) for name in shown
             )
         case list(), list():
-            return len(shown) == len(stored) and all(map(_may_display, shown, stored))
+            return len(shown) == len(stored) and all(map(_may_display, shown, stored, strict=False))
         case str(), int():
             return _DATE_OR_TIME.match(shown) is not None
         case int() | float(), {"scale": int(), "value": str()}:

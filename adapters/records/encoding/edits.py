@@ -39,7 +39,7 @@ def restore_unchanged(given: object, original: object) -> object:
                 item if source is None else restore_unchanged(item, original[source])
                 for item, source in zip(given, align_items(given, original), strict=True)
             ]
-            is_same = len(items) == len(original) and all(map(is_, items, original))
+            is_same = len(items) == len(original) and all(map(is_, items, original, strict=False))
             return original if is_same else items
         case (bool(), _) | (_, bool()):
             return original if original is given else given

@@ -65,7 +65,7 @@ class EditableFormat:
         else:
             try:
                 data = self._write_scalar(after)
-            except (ValueError, OverflowError, struct.error):
+            except ValueError, OverflowError, struct.error:
                 raise type_mismatch(self._form, "", after) from None
         return compress(CODECS[DataFormat(self._compression)][0], data) if self._compression else data
 

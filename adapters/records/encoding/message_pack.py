@@ -73,7 +73,7 @@ def _replace(data: bytes, before: Any, after: Any, path: str) -> bytes:
 def _pack(content: object, path: str, *, is_single: bool = False) -> bytes:
     try:
         return bytes(msgpack.packb(content, use_single_float=is_single))
-    except (OverflowError, UnicodeEncodeError):
+    except OverflowError, UnicodeEncodeError:
         raise type_mismatch("a value that MessagePack can hold", path, content) from None
 
 

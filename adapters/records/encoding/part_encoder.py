@@ -284,7 +284,7 @@ def _is_part_of(content: object, whole: object) -> bool:
     if isinstance(content, dict) and isinstance(whole, dict):
         return all(name in whole and _is_part_of(value, whole[name]) for name, value in content.items())
     if isinstance(content, list) and isinstance(whole, list):
-        return len(content) == len(whole) and all(map(_is_part_of, content, whole))
+        return len(content) == len(whole) and all(map(_is_part_of, content, whole, strict=False))
     return restore_unchanged(content, whole) is whole
 
 

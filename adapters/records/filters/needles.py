@@ -42,7 +42,7 @@ def _load_glibc() -> Any:
     """Load glibc for `memmem`, or return None if it is missing or too old to be fast."""
     try:
         name, version = (os.confstr("CS_GNU_LIBC_VERSION") or "").split()
-    except (OSError, ValueError):  # ValueError means that the system does not know this name.
+    except OSError, ValueError:  # ValueError means that the system does not know this name.
         return None
     if name != "glibc" or tuple(map(int, version.split(".")[:2])) < _MIN_GLIBC_VERSION:
         return None

@@ -120,7 +120,7 @@ class FilterScanner:
             return None
         try:
             _, end = json.JSONDecoder().raw_decode(self.text, self.position)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return None
         if window := _WINDOW.match(self.text, end):
             end = window.end()

@@ -144,7 +144,7 @@ class FieldReader:
             "{"
         }:
             readings = (self._reading_at(at, part, group, records) for at in range(len(group.data)))
-            cells = list(map(_whole_value, readings, group.data))
+            cells = list(map(_whole_value, readings, group.data, strict=False))
             kind = CellKind.SELECTED
         # Rows must not tell masked keys apart.
         if self._identifies_keys and not is_value and reading.shows_bytes and not reading.is_escaped:

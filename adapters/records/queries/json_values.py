@@ -24,7 +24,7 @@ def parse_document(data: bytes | str | None) -> object:
         return Absence.TOMBSTONE
     try:
         return _DECODER.decode(data if isinstance(data, str) else data.decode(json.detect_encoding(data)))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return Absence.UNDECODABLE if data else Absence.MISSING
 
 

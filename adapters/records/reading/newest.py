@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from heapq import nlargest
 from operator import attrgetter
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -21,7 +21,6 @@ from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
-T = TypeVar("T")
 PREVIEW_RECORDS: Final = 8
 MAX_PREVIEW_PARTITIONS: Final = 12
 """The maximum number of partitions to read. Those with the highest end offsets are chosen."""
@@ -116,7 +115,7 @@ async def _read_last_records(
     return records
 
 
-def _drop_errors(results: Mapping[int, T | AdapterError]) -> dict[int, T]:
+def _drop_errors[T](results: Mapping[int, T | AdapterError]) -> dict[int, T]:
     """Return the results that are not errors. Raises the first error if there are none."""
     successes = {index: result for index, result in results.items() if not isinstance(result, AdapterError)}
     if not successes:

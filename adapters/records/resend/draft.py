@@ -153,7 +153,7 @@ class ResendDraft:
                 fields = list(
                     changed_fields(parse_json_last_wins(self.value.text), parse_json_last_wins(typed))
                 )
-            except (ValueError, RecursionError):
+            except ValueError, RecursionError:
                 fields = []
             return fields or ["the value's formatting changed"]
         if self.value.data is None:

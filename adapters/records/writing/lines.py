@@ -123,7 +123,7 @@ class TextLineParser:
             values = [None if value == self.null else value for value in values]
         headers = [self.headers] * len(lines)
         if self.encoders is not None and lines:
-            encoded = map(partial(self._encode, self.encoders), keys, values, numbers)
+            encoded = map(partial(self._encode, self.encoders), keys, values, numbers, strict=False)
             keys, values, headers = map(list, zip(*encoded, strict=True))
         unset = [None] * len(lines)
         return NewRecords(values, keys, headers, [self.partition] * len(lines), unset, numbers, unset)
@@ -353,7 +353,7 @@ def _json_option_hint(line: bytes) -> str:
     """Return a hint to use `--json` if the line looks like a whole record instead of a value, or else ""."""
     try:
         document = json.loads(line)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return ""
     is_record = isinstance(document, dict) and "value" in document and document.keys() <= _FIELDS
     return ". If each line is a whole record with a key, value and headers, use --json" if is_record else ""

@@ -82,7 +82,7 @@ def _ensure_base_archive(java: Java, command: Sequence[str]) -> Path | None:
         try:
             subprocess.run(dump, capture_output=True, timeout=_BASE_TIMEOUT_S, check=True)
             partial.replace(base)
-        except (OSError, subprocess.SubprocessError):
+        except OSError, subprocess.SubprocessError:
             partial.unlink(missing_ok=True)
             return None
     return base

@@ -64,7 +64,7 @@ def _probe_java(program: str) -> Java | None:
         result = subprocess.run(
             [program, "-version"], capture_output=True, text=True, timeout=_PROBE_TIMEOUT_S, check=True
         )
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return None
     output = result.stderr + result.stdout
     match = _VERSION.search(output)

@@ -72,7 +72,7 @@ def _last_port() -> int:
     """Return the highest port to allocate. It lies below the ephemeral range, unless that would leave too few ports."""
     try:
         first_ephemeral = int(_EPHEMERAL_RANGE_FILE.read_text().split()[0])
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return LAST_PORT
     last = min(LAST_PORT, first_ephemeral - 1)
     return last if last - FIRST_PORT >= _MIN_RANGE_SIZE else LAST_PORT

@@ -155,7 +155,7 @@ def _read_info_from_proc(pid: int) -> _ProcessInfo | None:
     """Read a process's start time and state from /proc, or return None if it does not exist."""
     try:
         after_name = (_PROC / str(pid) / "stat").read_bytes().rpartition(b")")[2].split()
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return None
     return _ProcessInfo(after_name[19].decode(), _parse_state_code(after_name[0].decode()))
 

@@ -22,7 +22,7 @@ def brokers_known_to(port: int) -> frozenset[int]:
     try:
         response = send_frame(port, struct.pack(">i", len(_EMPTY_METADATA_REQUEST)) + _EMPTY_METADATA_REQUEST)
         return _parse_broker_ids(response)
-    except (OSError, struct.error, EOFError):
+    except OSError, struct.error, EOFError:
         return frozenset()
 
 
@@ -52,7 +52,7 @@ def is_worker_ready(port: int) -> bool:
     try:
         connection.request("GET", "/connectors")
         return connection.getresponse().status == http.client.OK
-    except (OSError, http.client.HTTPException):
+    except OSError, http.client.HTTPException:
         return False
     finally:
         connection.close()

@@ -48,7 +48,7 @@ def _try_broker(port: int, body: bytes) -> bool:
     """Send the request to one broker, and return whether it succeeded for all users."""
     try:
         return _is_success(send_frame(port, struct.pack(">i", len(body)) + body))
-    except (OSError, EOFError, IndexError, struct.error):
+    except OSError, EOFError, IndexError, struct.error:
         return False
 
 

@@ -79,7 +79,7 @@ class SourceAccess:
                     await source.has_started.wait()
                     found = (await source.registrations()).cluster_id
                 self._has_failed = None not in (found, self._cluster_id) and found != self._cluster_id
-            except (AdapterError, TimeoutError):
+            except AdapterError, TimeoutError:
                 self._has_failed = True
             self._verified = None if self._has_failed else source.session
         return self._verified

@@ -29,7 +29,7 @@ class LastValues:
         self._topic_ids = topic_ids
         try:
             self.by_topic = _decode(stored.load())
-        except (LookupError, TypeError, ValueError, AttributeError):
+        except LookupError, TypeError, ValueError, AttributeError:
             self.by_topic = {}
         self.has_unsaved_changes = False
         self._changed: set[str] = set()

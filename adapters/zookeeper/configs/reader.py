@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
 from ktui.adapters.client.connections.blocking.policy import (
@@ -55,7 +55,6 @@ from ktui.adapters.zookeeper.decode import BROKER_IDS, CONTROLLER, ControllerNod
 if TYPE_CHECKING:
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
-T = TypeVar("T")
 
 _SEARCH_RETRY_S: Final = 15.0
 _REDISCOVERY_S: Final = 15.0
@@ -240,7 +239,7 @@ class TopicConfigReader:
     def _timeout_s(self) -> float:
         return RESPONSE_TIMEOUT_S + self._pool.network.allowance_s(None)
 
-    async def _with_timeout(self, read: Awaitable[T]) -> T:
+    async def _with_timeout[T](self, read: Awaitable[T]) -> T:
         # In Python 3.11, `asyncio.wait_for` loses a cancellation that coincides with the result.
         async with asyncio.timeout(self._timeout_s):
             return await read
@@ -290,7 +289,7 @@ class TopicConfigReader:
             link, lambda session: read_topic_configs(session, names, defaults, self._timeout_s)
         )
 
-    async def _with_session(self, link: Link, read: Callable[[ZkSession], Awaitable[T]]) -> T | None:
+    async def _with_session[T](self, link: Link, read: Callable[[ZkSession], Awaitable[T]]) -> T | None:
         """Return the result of `read`, or None without ZooKeeper. If one server fails, another gets a chance."""
         for _ in range(2):
             if (session := await self.connect(link)) is None or (access := self._access) is None:
@@ -300,7 +299,7 @@ class TopicConfigReader:
             except AuthorizationError:
                 self._hidden_at = time.monotonic()
                 break
-            except (AdapterError, TimeoutError):
+            except AdapterError, TimeoutError:
                 await access.discard(session)
         return None
 

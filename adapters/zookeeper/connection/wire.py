@@ -83,7 +83,7 @@ class MultiRead:
         paths = [self.chroot + path for path in self.paths] if self.chroot else self.paths
         if not "".join(paths).isascii():
             paths = [path.encode().decode("latin-1") for path in paths]  # One character per byte.
-        operations = map(add, map(_get_data_prefixes.__getitem__, map(len, paths)), paths)
+        operations = map(add, map(_get_data_prefixes.__getitem__, map(len, paths)), paths, strict=False)
         return "\0".join([*operations, ""]).encode("latin-1") + END
 
     def deserialize(self, answer: bytes, offset: int) -> bytes:

@@ -290,7 +290,7 @@ class TopicStore:
         """Write partition states to a topic's table, and return whether any partition is still not loaded."""
         table = record.table
         is_complete = rows == range(record.partitions) and not states.faults
-        if not is_complete or not all(map(ge, states.versions, column(table, Column.VERSION))):
+        if not is_complete or not all(map(ge, states.versions, column(table, Column.VERSION), strict=False)):
             return self._apply_states_by_row(record, rows, states)
         if rows:
             newest = max(states.written)

@@ -427,9 +427,7 @@ class TopicNodeBatch(NamedTuple):
     is_last: bool
 
 
-async def read_topic_batches(
-    session: ZkSession, names: Sequence[str]
-) -> AsyncGenerator[TopicNodeBatch, None]:
+async def read_topic_batches(session: ZkSession, names: Sequence[str]) -> AsyncGenerator[TopicNodeBatch]:
     """Yield the znodes of the named topics in order, in batches, prefetching the next batch.
 
     Raises NoResponseError if the connection breaks.

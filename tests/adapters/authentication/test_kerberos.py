@@ -23,7 +23,7 @@ from ktui.adapters.authentication.security import KerberosLogin
 async def test_kerberos_error_counts_as_rejected_credentials_only_if_the_keytab_was_rejected(
     keytab: str | None, message: str, is_refusal: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def talk(*_: object) -> Generator[tuple[bytes, bool], bytes | None, None]:
+    def talk(*_: object) -> Generator[tuple[bytes, bool], bytes | None]:
         raise RuntimeError(f"Major (851968): Unspecified. Minor (2529638936): {message}")
         yield b"", True
 

@@ -30,7 +30,7 @@ def content_or_none(open_stream: Callable[[BinaryIO], io.BufferedIOBase], data: 
     try:
         with open_stream(io.BytesIO(data)) as stream:
             return stream.read()
-    except (EOFError, zlib.error, gzip.BadGzipFile):
+    except EOFError, zlib.error, gzip.BadGzipFile:
         return None
 
 

@@ -8,7 +8,7 @@ import struct
 import time
 from collections.abc import Awaitable, Callable, Mapping
 from datetime import timedelta
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
@@ -30,8 +30,6 @@ from tests.adapters.records.writing.singly import put
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual
 
-T = TypeVar("T")
-
 
 class Cluster:
     """Topic `t`, whose partitions 0 and 1 are on brokers 1 and 2. Time is virtual."""
@@ -46,7 +44,7 @@ class Cluster:
             Producer(self.kafka.admin.client, timeout_s=1), self.kafka.describe("t"), **options
         )
 
-    def run(self, work: Awaitable[T]) -> T:
+    def run[T](self, work: Awaitable[T]) -> T:
         return run_virtual(work, self.patch)
 
     def write(self, writer: BufferedWriter, *records: NewRecord) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import pytest
 
@@ -19,8 +19,6 @@ from ktui.adapters.rates.sampling import poller as rates_poller
 from tests.support.network import distant_cluster
 from tests.support.network.distant_cluster import BROKERS, GROUP, DistantCluster, Values
 from tests.support.virtual_time import seconds_until
-
-T = TypeVar("T")
 
 NAMES: Final = [f"topic-{number:02}" for number in range(30)]
 VISIBLE = NAMES[0]
@@ -78,7 +76,7 @@ class Console:
         brokers = distant_cluster._brokers()
         return {"brokers": [{**each, "is_fenced": each["broker_id"] in self.fenced} for each in brokers]}
 
-    def run(self, scenario: Callable[[], Awaitable[T]]) -> T:
+    def run[T](self, scenario: Callable[[], Awaitable[T]]) -> T:
         """Run a scenario after the cluster has been idle for long enough to rest."""
 
         async def work() -> T:

@@ -86,7 +86,7 @@ def replay(directory: Path) -> Result:
     try:
         player = Player(tape := MetadataLogTape(directory))
         player.seek(tape.ends_at)
-    except (ConfigError, ProtocolError):
+    except ConfigError, ProtocolError:
         return Result([], True)
     assert BEGAN <= tape.begins_at <= tape.ends_at < BEGAN + len(NAMES)
     return Result([one.name for one in player.snapshot.topics], tape.is_damaged)

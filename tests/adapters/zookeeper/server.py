@@ -75,7 +75,7 @@ class FakeServer:
                 writer.write(self._srvr())
             else:
                 await self._session(await reader.readexactly(length), reader, writer)
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             pass
         finally:
             writer.close()

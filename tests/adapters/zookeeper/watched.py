@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceState, TopicsReplaced, TopicState
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.adapters.zookeeper.tree import FakeSession, Tree
 from tests.support.patience import PATIENCE_S
-
-E = TypeVar("E")
 
 
 class Watched:
@@ -45,7 +42,7 @@ class Watched:
     def session(self) -> FakeSession:
         return self.tree.sessions[-1]
 
-    def of(self, kind: type[E]) -> list[E]:
+    def of[E](self, kind: type[E]) -> list[E]:
         return [event for event in self.events if isinstance(event, kind)]
 
     @property

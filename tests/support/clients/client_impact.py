@@ -5,14 +5,14 @@ from __future__ import annotations
 import time
 from collections.abc import Collection
 from dataclasses import dataclass
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
 
 from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S
 
-Partitions: TypeAlias = frozenset[str]
+type Partitions = frozenset[str]
 """Names such as `orders-3`."""
 REFUSED: Final = (KafkaError.NOT_ENOUGH_REPLICAS, KafkaError.NOT_ENOUGH_REPLICAS_AFTER_APPEND)
 _TRY_S: Final = 5.0

@@ -13,7 +13,7 @@ from concurrent.futures import Future
 from dataclasses import dataclass
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Final, Self, TypeVar
+from typing import Any, Final, Self
 
 from confluent_kafka import KafkaError, KafkaException
 from confluent_kafka.admin import (  # type: ignore[attr-defined]
@@ -29,8 +29,6 @@ from tests.support.clients.each_broker import all_report_leaders, is_absent_ever
 from tests.support.clients.raw_quorum import Leader, RawQuorum
 from tests.support.patience import SERVER_PATIENCE_S, patient
 from tests.support.watch import ServerPoller
-
-T = TypeVar("T")
 
 TIMEOUT_S: Final = 10.0
 """The timeout of one request. Important requests are retried for up to `SERVER_PATIENCE_S`."""
@@ -203,7 +201,7 @@ def retry_on_controller(change: Callable[[], Future[None]], *, done_before: int 
     retry_transient(ask)
 
 
-def retry_transient(ask: Callable[[], T]) -> T:
+def retry_transient[T](ask: Callable[[], T]) -> T:
     """Return the result of `ask`, retrying transient errors."""
     until = time.monotonic() + SERVER_PATIENCE_S
     while True:
@@ -237,7 +235,7 @@ class PlainZooKeeper:
         try:
             data, _ = self._client.get("/controller")
             epoch, _ = self._client.get("/controller_epoch")
-        except (NoNodeError, KazooException):
+        except NoNodeError, KazooException:
             return None
         return int(json.loads(data)["brokerid"]), int(epoch)
 

@@ -39,7 +39,7 @@ class RawQuorum:
         """Return the leader, or None if the node does not respond or does not know it."""
         try:
             return _leader_in(self._exchange())
-        except (OSError, EOFError, struct.error, IndexError):
+        except OSError, EOFError, struct.error, IndexError:
             self.close()
             return None
 

@@ -53,7 +53,7 @@ class LogWorkload:
                 # Without fresh metadata, librdkafka waits for a dead controller until the request times out.
                 self._admin.list_topics(timeout=RESPONSE_TIMEOUT_S)
                 maker()
-            except (KafkaException, OSError):
+            except KafkaException, OSError:
                 continue
 
     def create(self) -> None:

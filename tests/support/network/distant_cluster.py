@@ -17,7 +17,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 from uuid import UUID
 
 import pytest
@@ -34,7 +34,6 @@ from tests.adapters.client.connections.scripted_link import response
 from tests.support.kio_schemas import load_request_schema
 from tests.support.virtual_time import run_virtual
 
-T = TypeVar("T")
 Values = Mapping[str, Any]
 Handler = Callable[[Any, int], Values]
 
@@ -84,7 +83,7 @@ class DistantCluster:
     def counts(self) -> Counter[str]:
         return Counter(request.api for request in self.requests)
 
-    def run(self, work: Coroutine[Any, Any, T], monkeypatch: pytest.MonkeyPatch) -> tuple[T, int]:
+    def run[T](self, work: Coroutine[Any, Any, T], monkeypatch: pytest.MonkeyPatch) -> tuple[T, int]:
         """Return the result of `work`, and its duration in whole round trips."""
 
         async def timed() -> tuple[T, int]:

@@ -18,11 +18,9 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Any, Final, Self, TypeVar
+from typing import Any, Final, Self
 
 from ktui.adapters.client.connections.codec import ApiKey
-
-T = TypeVar("T")
 
 HOST: Final = "127.0.0.1"
 _LOCAL_NAMES: Final = (HOST, "localhost")
@@ -146,7 +144,7 @@ class SlowLink:
         if self.is_dropped:
             await asyncio.Event().wait()
 
-    def _run(self, work: Coroutine[Any, Any, T]) -> T:
+    def _run[T](self, work: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
     async def _listen(self, port: int, pem: Path | None) -> int:
@@ -220,7 +218,7 @@ class _Relay:
                         frames: asyncio.Queue[tuple[float, bytes]] = asyncio.Queue()
                         group.create_task(_read_frames(reader, frames))
                         group.create_task(self._deliver(direction, frames, writer))
-            except* (OSError, EOFError):
+            except* OSError, EOFError:
                 pass
             finally:
                 server.transport.abort()

@@ -146,7 +146,7 @@ def zookeeper_view(port: int, partitions: Iterable[Partition]) -> tuple[int, Vie
         return read("/controller")["brokerid"], View(
             brokers, {each: leadership(*each) for each in partitions if each[0] in topics}
         )
-    except (KazooException, KazooTimeoutError):
+    except KazooException, KazooTimeoutError:
         return None
     finally:
         client.stop()

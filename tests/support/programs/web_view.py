@@ -82,6 +82,6 @@ def fetch_page(address: str) -> str:
             ) as response:
                 text: str = response.read().decode()
                 return text
-        except (urllib.error.URLError, ConnectionError):
+        except urllib.error.URLError, ConnectionError:
             assert time.monotonic() < until
             time.sleep(0.1)

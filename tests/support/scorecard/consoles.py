@@ -77,7 +77,7 @@ def backfill(world: World) -> PastTraffic | None:
     series = {}
     for name, offsets in world.offsets.items():
         counts = [offsets[end] - offsets[start] for start, end in pairwise(places)]
-        series[name] = TrafficSeries(tuple(map(TrafficStep, bounds, bounds[1:], counts)))
+        series[name] = TrafficSeries(tuple(map(TrafficStep, bounds, bounds[1:], counts, strict=False)))
     return trusted_past(PastTraffic(series, now_ms))
 
 

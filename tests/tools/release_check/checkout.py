@@ -27,7 +27,7 @@ class Checkout:
     def head(self) -> str:
         try:
             return self._git("rev-parse", "--short=12", "HEAD")
-        except (OSError, subprocess.CalledProcessError):
+        except OSError, subprocess.CalledProcessError:
             raise GateError("needs git and a clone of the repository") from None
 
     def is_clean(self) -> bool:

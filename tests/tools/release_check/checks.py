@@ -104,7 +104,7 @@ def _with_report(attempt: Attempt, report: Path) -> Attempt:
     """Add the results in a JUnit report. Exit code 0 is not enough, because every test may have been skipped."""
     try:
         elements = ElementTree.parse(report).iter("testcase")
-    except (OSError, ElementTree.ParseError):
+    except OSError, ElementTree.ParseError:
         return replace(attempt, result=Result.FAILED)
     # A test is listed twice if its servers had to be started again.
     cases = {f"{each.get('classname')}::{each.get('name')}": each for each in elements if each.get("name")}

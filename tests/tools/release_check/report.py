@@ -17,7 +17,7 @@ def report(statuses: Mapping[str, Status]) -> Iterator[str]:
     rows += [(name, *_cells(status)) for name, status in statuses.items()]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     for row in rows:
-        yield "  ".join(map(str.ljust, row, widths)).rstrip()
+        yield "  ".join(map(str.ljust, row, widths, strict=False)).rstrip()
     for name, status in statuses.items():
         if attempt := status.latest:
             yield from (f"{name}: failed: {test}" for test in attempt.failed)

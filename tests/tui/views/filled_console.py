@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import pytest
 
@@ -67,8 +67,6 @@ from tests.tui.views.topic.sample_key_stats import STATS
 from tests.tui.views.topic.sample_producers import WRITER
 from tests.tui.views.upgrade_stubs import Check
 
-T = TypeVar("T")
-
 _NAMES: Final = frozenset(
     {"orders", "payments", "invoices", "audit.log", "events"}
     | {"billing", "archiver", "audit", "payer"}
@@ -108,7 +106,7 @@ _TRANSACTIONS: Final = TransactionsSnapshot(
 )
 
 
-def named(value: T, naming: Naming) -> T:
+def named[T](value: T, naming: Naming) -> T:
     """Return a name, a `Location` or other data as a console that was filled with this naming scheme has it."""
     return renamed(value, naming, _NAMES)
 

@@ -50,7 +50,11 @@ def test_forks_are_the_first_differences_from_every_other_name(naming: Naming) -
     names = random_names(random.Random(1), naming)
     index = NameIndex([names[1:], names[1:3]])
     for name in names:
-        shared = (takewhile(bool, map(str.__eq__, name, other)) for other in names[1:] if other != name)
+        shared = (
+            takewhile(bool, map(str.__eq__, name, other, strict=False))
+            for other in names[1:]
+            if other != name
+        )
         assert index.forks(name) == sorted(set(map(sum, shared)))
 
 

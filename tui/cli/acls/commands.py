@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import click
 
@@ -16,7 +16,6 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
-R = TypeVar("R")
 ONE_RESOURCE_MESSAGE: Final = (
     "Specify exactly one of --topic, --group, --transactional-id, --delegation-token, "
     "--user-principal or --cluster."
@@ -38,7 +37,7 @@ def acl() -> None:
     """List, create, delete and check ACLs."""
 
 
-def resource_options(command: Callable[..., R]) -> Callable[..., R]:
+def resource_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add the options that select an ACL resource, named as in kafka-acls."""
     for option in reversed(_RESOURCES):
         command = option(command)

@@ -16,7 +16,7 @@ def output_width(stream: TextIO | None = None) -> int | None:
     """
     try:
         columns = os.get_terminal_size((stream or sys.stdout).fileno()).columns
-    except (AttributeError, OSError, ValueError):
+    except AttributeError, OSError, ValueError:
         return None
     chosen = os.environ.get("COLUMNS", "")
     columns = (int(chosen) if chosen.isdecimal() else 0) or columns
@@ -31,6 +31,6 @@ def fit_text(text: str, stream: TextIO | None = None) -> str:
         from ktui.tui.cli.fitting.prose import wrap
 
         return "\n".join(wrap(text, width))
-    except (ImportError, OSError):
+    except ImportError, OSError:
         # An outcome must be reported even after an upgrade, or with no file descriptor left for an import.
         return text

@@ -163,7 +163,7 @@ def _is_unfinished_json(data: bytes) -> bool:
         json.loads(data.decode("utf-8", "replace"))
     except json.JSONDecodeError as error:
         return error.doc[error.pos :].strip() in ("", ",") and error.msg != "Extra data"
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         pass
     return False
 
@@ -183,6 +183,6 @@ def _is_split_json_key(record: NewRecord, separator: bytes) -> bool:
     try:
         # In Latin-1, positions in the text are positions in the bytes.
         _, end = json.JSONDecoder().raw_decode((key + separator + (record.value or b"")).decode("latin-1"))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
     return end > len(key)

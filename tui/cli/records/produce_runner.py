@@ -205,7 +205,7 @@ async def _run_produce(
         try:
             with _showing_progress(records), starting_writer(cluster.operator.admin, plan) as started:
                 outcome = await cluster.operator.apply(started, report=report_lost)
-        except (AdapterError, asyncio.CancelledError):
+        except AdapterError, asyncio.CancelledError:
             if as_json and (tally.records or tally.harms or (tally.lines and tally.lines.unknown)):
                 _print_json_summary(topic, tally)
             raise

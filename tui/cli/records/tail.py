@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 from functools import reduce
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 
@@ -33,7 +33,6 @@ from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Bytes
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
-T = TypeVar("T")
 _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of the conditions to --where."
 
 
@@ -283,7 +282,7 @@ def _key_condition(key: str, key_format: str) -> conditions.KeyIs:
     return conditions.KeyIs(_parse_option(key_bytes, key, form), form)
 
 
-def _parse_option(parse: Callable[..., T], *given: Any) -> T:
+def _parse_option[T](parse: Callable[..., T], *given: Any) -> T:
     """Call a parser with the arguments, turning a ValueError into a UsageError."""
     try:
         return parse(*given)

@@ -55,7 +55,7 @@ def _table_lines(counts: RecordCounts, fields: Sequence[RecordField]) -> Iterato
             for width, label in zip(widths, labels, strict=True)
         ]
     for labels, records, share in rows():
-        yield f"{'  '.join(map(str.ljust, labels, widths))}  {records:>{digits}}  {share:>6}\n"
+        yield f"{'  '.join(map(str.ljust, labels, widths, strict=False))}  {records:>{digits}}  {share:>6}\n"
 
 
 def _json_pieces(counts: RecordCounts, fields: Sequence[RecordField], view: TailSnapshot) -> Iterator[str]:

@@ -46,7 +46,7 @@ class MultiTopicColumns:
     def cells_for(self, records: MixedRecords) -> list[str]:
         """Return the two cells of each record, and remember the last timestamp for the next batch."""
         times = records.raws.timestamps
-        deltas = map(format_time_delta, [self._previous_timestamp, *times], times)
+        deltas = map(format_time_delta, [self._previous_timestamp, *times], times, strict=False)
         self._previous_timestamp = times[-1]
         topics = map_distinct(lambda topic: safe(topic).ljust(self.topic_width), records.topics())
         return [f"  {delta:>{SINCE_WIDTH}}  {topic}" for delta, topic in zip(deltas, topics, strict=True)]
@@ -77,7 +77,7 @@ def text_lines(
             yield Lines(join_rows([*start, headers or "", "  ", values, "\n"], count), count)
         else:
             starts = join_rows([*start, "\n"], count).split("\n")
-            lines = map(partial(_fit_line, width), starts, headers or [""] * count, values)
+            lines = map(partial(_fit_line, width), starts, headers or [""] * count, values, strict=False)
             yield Lines("".join(lines), count)
 
 

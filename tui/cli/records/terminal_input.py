@@ -11,7 +11,7 @@ import tty
 from contextlib import suppress
 from queue import SimpleQueue
 from select import select
-from typing import Final, Self
+from typing import Any, Final, Self
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.line_limit import MAX_CANONICAL_BYTES
@@ -157,7 +157,7 @@ class TerminalInput:
             self._flush_echo()
 
     def _set_mode(self) -> None:
-        mode = [*self._saved[: tty.CC], [*self._saved[tty.CC]]]
+        mode: list[Any] = [*self._saved[: tty.CC], [*self._saved[tty.CC]]]
         mode[tty.IFLAG] &= ~(termios.ICRNL | termios.INLCR | termios.IGNCR | termios.IXON | termios.ISTRIP)
         mode[tty.LFLAG] &= ~(termios.ICANON | termios.ECHO | termios.ISIG | termios.IEXTEN)
         mode[tty.CC][termios.VMIN] = 1

@@ -16,7 +16,7 @@ from ktui.tui.cli.fitting.table import omission_note
 from ktui.tui.cli.fitting.width import output_width
 from ktui.tui.cli.printing import print_lines
 from ktui.tui.cli.reports.gaps import report_gaps
-from ktui.tui.cli.reports.report import ROWS, Column, R, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Report
 from ktui.tui.cli.text_table import table_lines
 from ktui.widgets.text.cells import TextRun, Tone
 
@@ -25,7 +25,7 @@ MAX_FITTED_ROWS: Final = 2_000
 _JSON_BATCH: Final = 500
 
 
-def print_report(report: Report[R], *, as_json: bool, as_csv: bool) -> ExitCode:
+def print_report[R](report: Report[R], *, as_json: bool, as_csv: bool) -> ExitCode:
     """Print the rows to standard output and what is missing to standard error, and return the exit code."""
     if as_json:
         encode = _ascii_json if report.has_record_data else partial(json.dumps, ensure_ascii=False)
@@ -40,7 +40,7 @@ def print_report(report: Report[R], *, as_json: bool, as_csv: bool) -> ExitCode:
     return report_gaps(report.gaps, faults=report.faults, notes=report.notes)
 
 
-def column_lines(columns: Sequence[Column[R]], rows: Iterable[R], *, is_coloured: bool) -> Iterator[str]:
+def column_lines[R](columns: Sequence[Column[R]], rows: Iterable[R], *, is_coloured: bool) -> Iterator[str]:
     """Return the lines of a table, fitted to standard output if that is a terminal."""
     cells = [[column.text(row) for column in columns] for row in rows]
     texts = [
@@ -58,14 +58,14 @@ def column_lines(columns: Sequence[Column[R]], rows: Iterable[R], *, is_coloured
     )
 
 
-def _optional(columns: Sequence[Column[R]]) -> list[Column[R]]:
+def _optional[R](columns: Sequence[Column[R]]) -> list[Column[R]]:
     """Return the columns that a narrow terminal may omit, in the order in which it does."""
     return sorted(
         (each for each in columns if each.drop_order is not None), key=lambda each: each.drop_order or 0
     )
 
 
-def _print_text(report: Report[R]) -> None:
+def _print_text[R](report: Report[R]) -> None:
     if report.text is not None:
         print_lines(report.text())
         return
@@ -80,7 +80,9 @@ def _print_text(report: Report[R]) -> None:
         print_lines(column_lines(report.columns, chain(first, rows), is_coloured=supports_colour()))
 
 
-def _streamed_lines(columns: Sequence[Column[R]], rows: Iterable[R], widths: Sequence[int]) -> Iterator[str]:
+def _streamed_lines[R](
+    columns: Sequence[Column[R]], rows: Iterable[R], widths: Sequence[int]
+) -> Iterator[str]:
     """Yield a table with fixed column widths. Only its last column may be coloured."""
     kept = dict(zip(columns, widths, strict=True))
     room = output_width()

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.widgets.text.cells import TextRun
 
-R = TypeVar("R")
 Json = dict[str, Any]
 
 ROWS: Final = object()
@@ -17,7 +16,7 @@ ROWS: Final = object()
 
 
 @dataclass(frozen=True)
-class Column(Generic[R]):
+class Column[R]:
     """A column of the text table."""
 
     title: str
@@ -36,7 +35,7 @@ class Column(Generic[R]):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Report(Generic[R]):
+class Report[R]:
     """The rows of a list command, their columns in each format, and what is missing."""
 
     rows: Iterable[R]

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 import click
 
 from ktui.tui.actions.command import CommandError
-from ktui.tui.cli.reports.report import Column, R, Report
+from ktui.tui.cli.reports.report import Column, Report
 from ktui.tui.lists.sort_argument import parse_sort_argument
 from ktui.widgets.text.cells import ColumnSpec
 
@@ -23,7 +23,7 @@ class SortOrder(NamedTuple):
     is_descending: bool
 
 
-def parse_sort_order(text: str, columns: Sequence[Column[R]], hint: str = "") -> SortOrder:
+def parse_sort_order[R](text: str, columns: Sequence[Column[R]], hint: str = "") -> SortOrder:
     """Parse `COLUMN`, `COLUMN:asc` or `COLUMN:desc`. Raises UsageError, which ends with `hint`."""
     specs = [ColumnSpec(column.field, column.title, 0) for column in columns]
     try:
@@ -34,7 +34,7 @@ def parse_sort_order(text: str, columns: Sequence[Column[R]], hint: str = "") ->
     return SortOrder(column.field, column.is_greatest_first if is_descending is None else is_descending)
 
 
-def sorted_report(report: Report[R], order: SortOrder) -> Report[R]:
+def sorted_report[R](report: Report[R], order: SortOrder) -> Report[R]:
     """Return the report with its rows sorted. Unknown values come last, and equal ones keep their order."""
     column = next(each for each in report.columns if each.field == order.field)
 

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import fields
 from functools import wraps
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import click
 from click.core import ParameterSource
@@ -28,8 +28,6 @@ from ktui.tui.cli.sandbox.choice import (
 )
 from ktui.tui.cli.sandbox.prompts import offer_to_stop_orphan, print_progress, write_traffic
 from ktui.tui.cli.sandbox.text import sandbox_document, status_lines
-
-R = TypeVar("R")
 
 _MODES: Final = ("kraft", "zookeeper")
 _SELECTION_OPTIONS: Final = (
@@ -113,7 +111,7 @@ _CREATION_OPTIONS: Final = (
 )
 
 
-def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
+def _sandbox_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add the options that select a sandbox, and pass all sandbox options as a single `options` argument.
 
     Options before the subcommand name also apply.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import wraps
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import click
 
@@ -23,7 +23,6 @@ if TYPE_CHECKING:
     from ktui.adapters.parsing.fields import Values
     from ktui.adapters.schemas.subjects import SubjectRegistry
 
-R = TypeVar("R")
 _registry_option: Final = click.option(
     "--schema-registry",
     metavar="URL",
@@ -37,7 +36,7 @@ def schema() -> None:
     """Manage Schema Registry subjects and compatibility."""
 
 
-def _registry_options(command: Callable[..., R]) -> Callable[..., R]:
+def _registry_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add the connection and registry options to a command, and pass it a client as `registry`."""
 
     @wraps(command)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, ClassVar, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, ClassVar, Final
 
 from ktui.adapters.acls.queries import has_no_authorizer
 from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
@@ -20,11 +20,10 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
 
-T = TypeVar("T")
 PERIOD_S: Final = 5.0
 
 
-class AccessView(TableView, Generic[T]):
+class AccessView[T](TableView):
     """A table of ACLs, SCRAM users or quotas, filled by one request that is repeated while the view is visible."""
 
     TITLE: ClassVar[str]

@@ -275,7 +275,7 @@ class BrokersView(DetailedTableView):
             order=order,
             problems=state.problems.problems,
         )
-        return TupleModel([*map(self._with_response_time, rows, order)])
+        return TupleModel([*map(self._with_response_time, rows, order, strict=False)])
 
     def _with_response_time(self, row: Row, broker: int) -> Row:
         """Insert the RESPONSE cell, unless nothing is measured, as in a replay."""

@@ -158,7 +158,7 @@ class PrefixesView(TableView):
 
     def _sorted(self, figures: rows.PrefixFigures) -> list[TopicGroup]:
         """Return the groups in order. Changing rates and sizes reorder them only every few seconds."""
-        known = [sum(map(bool, values.values())) for values in (figures.rates, figures.sizes)]
+        known = tuple(sum(map(bool, values.values())) for values in (figures.rates, figures.sizes))
         criteria = (self.sort, self._has_user_sort, self._labels, self.state.snapshot.topics.health, known)
         before, sorted_at, labels = self._order
         if criteria == before and self.state.monotonic() - sorted_at < RESORT_S:

@@ -112,7 +112,7 @@ def summary(seen: Sequence[ReassignmentProgress], pace: CopyRateTracker) -> str:
     total = [move.total_bytes for move in seen if move.total_bytes is not None]
     total_bytes = sum(total)
     if len(copied) == len(total) == len(seen) and total_bytes:
-        share = sum(map(min, copied, total)) / total_bytes
+        share = sum(map(min, copied, total, strict=False)) / total_bytes
         parts.append(f"{progress_text(share)} done" if share < 1 else "waiting for the ISR")
     if pace.total is not None:
         parts.append(format_throughput(pace.total))

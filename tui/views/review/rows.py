@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.review.model import Finding, FindingKind
 from ktui.tui.cells.values import size_cell, text_cell
@@ -14,7 +14,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line
 
-RowKey: TypeAlias = tuple[str, FindingKind]
+type RowKey = tuple[str, FindingKind]
 
 COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=16, holds_names=True),

@@ -45,7 +45,7 @@ def parse_json_object(text: str) -> Mapping[str, object] | None:
         parsed = json.loads(
             text, parse_int=NumberLiteral, parse_float=NumberLiteral, parse_constant=NumberLiteral
         )
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return parsed if isinstance(parsed, dict) else None
 

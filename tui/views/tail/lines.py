@@ -228,7 +228,7 @@ class TailLineFormatter:
         try:
             record_time = self.times.to_datetime(seconds)
             today = self.times.to_datetime(self.now)
-        except (ValueError, OverflowError, OSError):
+        except ValueError, OverflowError, OSError:
             return UNKNOWN
         if record_time.date() == today.date():
             return f"{record_time:%H:%M:%S}.{record.timestamp % 1000:03d}"

@@ -243,7 +243,7 @@ def _format_timestamp(record: Record, times: TimeFormatter) -> str:
         return "none"
     try:
         record_time = times.to_datetime(record.timestamp // 1000)
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         return f"{record.timestamp:,} ms since 1970"
     return f"{record_time:%Y-%m-%d %H:%M:%S}.{record.timestamp % 1000:03d} {record_time:%Z}"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Mapping
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.batch import MAX_BATCH_SIZE, batch_or_single
@@ -47,7 +47,6 @@ from ktui.widgets.text.cells import TextRun, Tone, line
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
 
-T = TypeVar("T")
 POLL_INTERVAL_S: Final = 0.05
 _CONTINUE: Final = "continue without them"
 _WITHOUT_CONFIGS: Final = Field("configs", "Configs", choices=("cancel", _CONTINUE))
@@ -225,7 +224,7 @@ def _config_owners(chosen: Selection) -> tuple[ConfigOwner, ...]:
     return tuple(ConfigOwner.group(group.name) for group in chosen.resources_as(SelectedGroup) if group.name)
 
 
-async def _fetch_or_default(
+async def _fetch_or_default[T](
     state: ConsoleState, request: Callable[[LiveCluster], Awaitable[T]], default: T
 ) -> T:
     """Run a request on the feed, and return `default` if it fails or times out, so that a form can open anyway."""
@@ -233,7 +232,7 @@ async def _fetch_or_default(
         return await asyncio.wait_for(
             run_on_feed(state.feed, request, purpose=Purpose.REQUESTED), PREFETCH_TIMEOUT_S
         )
-    except (AdapterError, TimeoutError):
+    except AdapterError, TimeoutError:
         return default
 
 

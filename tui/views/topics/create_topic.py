@@ -180,7 +180,7 @@ class CreateTopicForm(FormScreen):
             return None
         try:
             spec = self._build_request(values)
-        except (AdapterError, ValueError):
+        except AdapterError, ValueError:
             return None
         target = ConnectionConfig(typed_words=tuple(self._state.settings.connection_words))
         return safe(format_create_command(spec, target))

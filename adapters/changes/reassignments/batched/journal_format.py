@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from ktui.adapters.changes.reassignments.batched.journal import (
     Baseline,
@@ -24,7 +24,6 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.model import Move, Replicas
 
 FORMAT: Final = 1
-T = TypeVar("T")
 
 
 def encode_moves(moves: Iterable[Move]) -> str:
@@ -94,7 +93,7 @@ def decode_journal(data: bytes, path: Path) -> MoveJournal:
             )
         _require(version == FORMAT)
         return _parse_journal(document, path)
-    except (ValueError, TypeError, KeyError, AttributeError, RecursionError):
+    except ValueError, TypeError, KeyError, AttributeError, RecursionError:
         raise ConfigError(
             f"Cannot read the reassignment journal {path}: the file is damaged. Delete it, wait for the running "
             f"reassignments to finish, and remove any throttle with: {CLEAR_THROTTLE_COMMAND}"
@@ -187,7 +186,7 @@ def _replicas(brokers: Iterable[object]) -> Replicas:
     return replicas
 
 
-def _typed(value: object, kind: type[T]) -> T:
+def _typed[T](value: object, kind: type[T]) -> T:
     """Return the value. Raises TypeError unless it has exactly this type, so that `true` is not a number."""
     if not isinstance(value, kind) or type(value) is not kind:
         raise TypeError(kind.__name__)

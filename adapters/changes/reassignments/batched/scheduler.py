@@ -321,7 +321,7 @@ class MoveScheduler:
         await self._file.save()
         try:
             results = await send_reassignments(self._context, {move.partition: move.after for move in moves})
-        except (AuthorizationError, NotSupportedError):
+        except AuthorizationError, NotSupportedError:
             for move in moves:
                 self._journal.set_state(move.partition, MoveState.PENDING)
             raise

@@ -49,7 +49,7 @@ def may_block(versions: Mapping[int, VersionRange], request: RawRequest) -> bool
     wire = WireReader(request.body, is_flexible=request.is_flexible)
     try:
         is_one_broker = wire.array_length(item_bytes=1) == 1 and wire.take(1) in _IN_MEMORY[request.api_key]
-    except (ValueError, IndexError, struct.error):
+    except ValueError, IndexError, struct.error:
         # An unreadable body does not prove that the request is served from memory.
         return True
     return not is_one_broker

@@ -14,7 +14,7 @@ import time
 from collections.abc import Awaitable, Callable, Collection, Iterable
 from contextlib import suppress
 from functools import partial
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.blocking.broker_view import BrokerView, fetch_view, is_migrating
 from ktui.adapters.client.connections.blocking.classify import (
@@ -38,8 +38,6 @@ from ktui.adapters.common.errors import (
     RequestWithheldError,
 )
 from ktui.adapters.common.formats import name_brokers
-
-T = TypeVar("T")
 
 SESSION_S: Final = 20.0
 """A broker that loses ZooKeeper stays registered until its session expires, by default after 18 s."""
@@ -324,7 +322,7 @@ class _Admission:
         try:
             async with asyncio.timeout_at(self._deadline):
                 cluster_id, registered = await self._read_registrations()
-        except (AdapterError, TimeoutError):
+        except AdapterError, TimeoutError:
             reason = "ZooKeeper is not responding, and the request would block a broker thread"
             raise RequestWithheldError(f"{self._not_sent}: {reason}") from None
         if None not in (cluster_id, view.cluster_id) and cluster_id != view.cluster_id:
@@ -365,7 +363,7 @@ class _Admission:
             if before.get(slot) == request and has_changed(slot, request):
                 slot.write(None)
 
-    async def _query_broker(self, fetch: Callable[[Connection], Awaitable[T]]) -> T:
+    async def _query_broker[T](self, fetch: Callable[[Connection], Awaitable[T]]) -> T:
         """Run `fetch` on the connection. Raises ConnectionLostError if the deadline passes."""
         allowed_s = self._deadline - self._loop.time()
         try:

@@ -151,7 +151,7 @@ def _parse_record(data: bytes, modified_at: float) -> UnansweredRequest:
             None if controller is None else int(controller),
             tuple(map(int, fields["brokers"])),
         )
-    except (ValueError, TypeError, LookupError):
+    except ValueError, TypeError, LookupError:
         return UnansweredRequest(modified_at, modified_at)
 
 

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Literal, Protocol, TypeVar
+from typing import Literal, Protocol
 
 from ktui.adapters.client.connections.gate.gate import RequestGate
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
-T = TypeVar("T")
 ResourceType = Literal["cluster", "topic", "group", "transactional ID"]
 
 
@@ -65,7 +64,7 @@ def unless_denied(
     denials.record({})
 
 
-async def skipping_denied(
+async def skipping_denied[T](
     link: _GatedLink,
     api: int,
     kind: ResourceType,

@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.connections.gate.refusals import Refusals
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep, FailureKind
 
-T = TypeVar("T")
-
 _MISMATCHES: Final = frozenset({FailureKind.TLS_REQUIRED, FailureKind.SASL_REQUIRED, FailureKind.SASL})
 
 
-async def unless_mismatched(
+async def unless_mismatched[T](
     mismatches: Refusals[ConnectError],
     address: Address,
     connect: Callable[[], Awaitable[T]],

@@ -4,19 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 from time import monotonic
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from ktui.adapters.client.connections.gate.activity import current_activity
 from ktui.adapters.common.errors import AdapterError
-
-E = TypeVar("E", bound=AdapterError)
 
 REMEMBER_S: Final = 600.0
 _RETRY_WINDOW_S: Final = 10.0
 """The time for which one caller retries alone, so that a poll of every broker is not refused by each of them."""
 
 
-class Refusals(Generic[E]):
+class Refusals[E: AdapterError]:
     """Errors that automatic requests get again without asking the server."""
 
     def __init__(self) -> None:

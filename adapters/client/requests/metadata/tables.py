@@ -71,7 +71,7 @@ class ReplicaArrayCache(dict[bytes, bytes]):
             return True
         try:
             value, end = self._decode(region)
-        except (IndexError, ValueError, struct.error):
+        except IndexError, ValueError, struct.error:
             return False
         if end == len(region):
             self._store(region, value)
@@ -141,7 +141,7 @@ class PartitionColumns:
             *sets,
             unknown,
         ]
-        self._columns = [*map(bytes.__add__, self._columns, added)] if self._columns else added
+        self._columns = [*map(bytes.__add__, self._columns, added, strict=False)] if self._columns else added
 
     def table(self, first: int, partitions: int) -> tuple[bytes, HealthHint | None]:
         """Return the table of the topic whose partitions start at row `first`, and its health if that is obvious.

@@ -197,7 +197,7 @@ class MixedPartitions:
             return b""
         codes, indexes, leaders, *epochs = zip(*self.heads, strict=True)
         if self.errors:
-            leaders = tuple(map(_leader_or_unknown, codes, leaders))
+            leaders = tuple(map(_leader_or_unknown, codes, leaders, strict=False))
         unknown = array("i", [-1]) * len(self.heads)
         *sets, _ = numbers.columns(self.regions)
         columns = [

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable, Iterable
-from typing import Final, TypeVar
+from typing import Final
 
 from ktui.adapters.client.connections.gate.denials import Denials
 from ktui.adapters.client.connections.link import Link
@@ -16,15 +16,12 @@ from ktui.adapters.client.requests.offsets import wire
 from ktui.adapters.client.requests.offsets.table import decode
 from ktui.adapters.common.steps import run_steps
 
-Entries = TypeVar("Entries", bound=Iterable[wire.OffsetsEntry])
-"""A container that can be iterated repeatedly."""
-
 _DENIED: Final = ErrorCode.TOPIC_AUTHORIZATION_FAILED
 _DENIED_ROW: Final = struct.pack(">hqq", _DENIED, -1, -1)
 """The error, timestamp and offset of a denied partition. Searching for them saves decoding every response twice."""
 
 
-async def request_offsets(
+async def request_offsets[Entries: Iterable[wire.OffsetsEntry]](
     link: Link,
     version: int,
     entries: Entries,

@@ -92,7 +92,7 @@ class _TableBuilder:
         """
         try:
             at = yield from self._read_plain_topics()
-        except (IndexError, ValueError, struct.error):
+        except IndexError, ValueError, struct.error:
             return False
         if self._form.is_flexible:
             return self._data[at:] == b"\0" and not any(self._column(len(self._form.fields) - 1))

@@ -38,7 +38,7 @@ def end_transaction(*, commit: bool) -> Fault:
 
 def create(topic: str, *partitions: Iterable[int]) -> Fault:
     """Create a topic with these records, replacing any topic of that name."""
-    return lambda cluster: list(map(append, cluster.create(topic, len(partitions)), partitions))
+    return lambda cluster: list(map(append, cluster.create(topic, len(partitions)), partitions, strict=False))
 
 
 def add_partition(cluster: SimulatedCluster) -> None:

@@ -108,7 +108,7 @@ def backed_up() -> dict[str, list[list[int]]]:
         name = path.name.rpartition("-")[0] + path.name.partition(".jsonl.gz")[2]
         try:
             header, *records, _ = _read_lines(path)
-        except (gzip.BadGzipFile, zlib.error):
+        except gzip.BadGzipFile, zlib.error:
             found[name] = list(UNREADABLE)
         else:
             indexes = range(len(header["partitions"]))

@@ -122,7 +122,7 @@ class Stub:
                     response = struct.pack(">ii", len(reply) + 4, correlation_id) + reply
                     writer.write(response if api_key == API_VERSIONS else response[: self.sends_bytes])
                     await writer.drain()
-        except (OSError, EOFError):
+        except OSError, EOFError:
             pass
         finally:
             self._writers.discard(writer)
@@ -168,7 +168,7 @@ async def tcp_server(
             if asyncio.iscoroutine(outcome):
                 await outcome
             await writer.drain()
-        except (OSError, EOFError):
+        except OSError, EOFError:
             pass
         finally:
             writer.close()

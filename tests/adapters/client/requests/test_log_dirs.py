@@ -97,7 +97,7 @@ def test_corrupted_log_dirs_response_is_rejected_or_matches_kio(version: int) ->
         try:
             result = decoded(bytes(broken), version)
             oracle, _ = entity_reader(load_response_schema(35, version))(bytes(broken), 0)
-        except (ProtocolError, RequestError, ValueError):
+        except ProtocolError, RequestError, ValueError:
             continue
         expected: dict[str, dict[int, int]] = {}
         for one in oracle.results:

@@ -112,7 +112,7 @@ def test_list_groups_decoder_agrees_with_the_kio_library_on_corrupt_responses_th
         try:
             result = run_steps_sync(decode_groups(bytes(broken), version, 1))
             oracle, _ = entity_reader(load_response_schema(LIST, version))(bytes(broken), 0)
-        except (ProtocolError, RequestError, ValueError):
+        except ProtocolError, RequestError, ValueError:
             continue
         assert [(g.name, g.protocol) for g in result] == [
             (g.group_id, g.protocol_type) for g in oracle.groups
@@ -248,7 +248,7 @@ def test_offset_fetch_decoder_agrees_with_the_kio_library_on_corrupt_responses_t
         try:
             result = run_steps_sync(decode_offsets(bytes(broken), version, "a"))
             oracle, _ = entity_reader(load_response_schema(OFFSETS, version))(bytes(broken), 0)
-        except (ProtocolError, SerialError, ValueError):
+        except ProtocolError, SerialError, ValueError:
             continue
         for group in getattr(oracle, "groups", (oracle,)):
             one = result[getattr(group, "group_id", "a")]

@@ -148,7 +148,9 @@ async def test_composite_binary_keys_are_not_taken_for_hashes():
 
 async def test_dotnet_guid_is_found_by_its_displayed_start():
     keys = [UUID(int=Random(n).getrandbits(128), version=4).bytes_le for n in range(30)]
-    assert offsets(await search(f"key*={keys[9].hex()[:5]}", list(map(record, range(30), keys)))) == [9]
+    assert offsets(
+        await search(f"key*={keys[9].hex()[:5]}", list(map(record, range(30), keys, strict=False)))
+    ) == [9]
 
 
 async def test_miss_shows_the_key_that_spells_the_number_differently():

@@ -49,7 +49,7 @@ class Probe:
             try:
                 os.write(self._channel, marshal.dumps(reply))
                 name, *arguments = marshal.loads(os.read(self._channel, 1 << 16))
-            except (OSError, EOFError):  # The benchmark was killed, and the other threads would wait forever.
+            except OSError, EOFError:  # The benchmark was killed, and the other threads would wait forever.
                 exit_process(1)
             if name == "resume":
                 return arguments[0]

@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 
 Values = Mapping[str, Any]
 """A response's fields under kio's names. Omitted fields are empty, and those that a version lacks are ignored."""
-Method = TypeVar("Method", bound=Callable[..., Any])
 
 NO_SUCH_PRODUCER: Final = 2**63 - 1
 """The producer ID in an EndTxn request that only checks a permission."""
@@ -44,7 +43,9 @@ class Call:
         return ROUTES[self.api].is_change and not getattr(self.request, "validate_only", False)
 
 
-def serves(api: ApiKey, *errors_in: str, is_change: bool = False) -> Callable[[Method], Method]:
+def serves[Method: Callable[..., Any]](
+    api: ApiKey, *errors_in: str, is_change: bool = False
+) -> Callable[[Method], Method]:
     """Register a handler. `errors_in` has the paths of the entries that hold error codes, by default the top level."""
 
     def register(method: Method) -> Method:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from enum import IntEnum
-from typing import Final, TypeAlias
+from typing import Final
 
 from ktui.adapters.cluster.displaced_leaders import has_displaced_leader
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -30,7 +30,7 @@ class Role(IntEnum):
     DOWN = 6
 
 
-RolesByBroker: TypeAlias = Mapping[int, Counter[Role]]
+type RolesByBroker = Mapping[int, Counter[Role]]
 
 _ROLES: Final = {
     ReplicaState.DOWN: Role.DOWN,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Hashable, Sequence
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.partition_states import State, summarize_topic
 from ktui.adapters.cluster.partitions import partitions
@@ -37,7 +37,7 @@ _RANKS: Final = {
 _SIGNS: Final = {Tone.BAD: "✕", Tone.WARN: "▲"}
 _TOPICS_PER_STEP: Final = 32
 
-_SortKey: TypeAlias = tuple[int, int, bool, str]
+type _SortKey = tuple[int, int, bool, str]
 
 
 def _sort_key(topic: Topic, stalls: Stalls | None) -> _SortKey:

@@ -24,7 +24,7 @@ MUTATIONS = 60
 def decoded(version: int, data: bytes) -> WholeMetadata | None:
     try:
         return run_steps_sync(MetadataDecoder().decode_all(RawMetadata(version, data)))
-    except (ProtocolError, RequestError):
+    except ProtocolError, RequestError:
         return None
 
 
