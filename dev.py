@@ -411,7 +411,7 @@ def command_dist(arguments: list[str]) -> None:
 
 
 def command_bundle(arguments: list[str]) -> None:
-    """Build a Linux archive that needs no Python in dist/ (requires micromamba)"""
+    """Build a Linux archive that needs no Python in dist/ (requires micromamba and a C compiler)"""
     os.chdir(ROOT)
     exec_command([sys.executable, "-m", "tools.bundle", *arguments])
 
@@ -427,8 +427,7 @@ def command_lock(arguments: list[str]) -> None:
         options = "--universal --python-version 3.15 --quiet --generate-hashes --no-config"
         common = [uv, "pip", "compile", "pyproject.toml", *options.split()]
         common += ["--custom-compile-command", "python3 dev.py lock"]
-        # Kerberos is left out: its package is compiled, with headers that few machines have.
-        bundled = [f"--extra={name}" for name in ("registry", "zookeeper-sasl", "msk-iam")]
+        bundled = [f"--extra={name}" for name in ("registry", "zookeeper-sasl", "msk-iam", "kerberos")]
         base, run, developer = (
             ["--constraints", str(path.relative_to(ROOT))]
             for path in (PROGRAM_LOCK, RUN_LOCK, DEVELOPER_LOCK)

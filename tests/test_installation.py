@@ -15,8 +15,8 @@ from tests.support.programs.terminal import ROOT
 
 
 def test_dev_py_reruns_itself_with_a_newer_python_when_started_with_python_3_9(tmp_path: Path) -> None:
-    (tmp_path / "python3.14").write_text("#!/bin/sh\nexit 127\n")
-    (tmp_path / "python3.14").chmod(0o755)
+    (tmp_path / "python3.15").write_text("#!/bin/sh\nexit 127\n")
+    (tmp_path / "python3.15").chmod(0o755)
     assert "this is 3.9" in run_as((3, 9), tmp_path, ROOT / "dev.py", "help").stderr
     (tmp_path / "python3.16").symlink_to(sys.executable)
     assert "unknown command 'two words'" in run_as((3, 9), tmp_path, ROOT / "dev.py", "two words").stderr
@@ -33,13 +33,11 @@ def test_dev_py_repairs_links_that_a_zip_tool_unpacked_as_text(tmp_path: Path) -
 
 
 @pytest.mark.matrix
-@pytest.mark.parametrize("python", ["3.11", "3.14"])
-def test_documented_pythons_need_no_compiler(python: str, tmp_path: Path) -> None:
+def test_installing_needs_no_compiler(tmp_path: Path) -> None:
     options = [
         "--dry-run",
         "--no-deps",
         "--only-binary=:all:",
-        f"--python-version={python}",
         f"--target={tmp_path}",
     ]
     lock = runpy.run_path(str(ROOT / "dev.py"))["PROGRAM_LOCK"]

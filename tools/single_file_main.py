@@ -4,7 +4,7 @@
 import os
 import sys
 
-MIN_PYTHON = (3, 11)
+MIN_PYTHON = (3, 15)
 BUILT_FOR = "@PYTHON_VERSION@"
 
 

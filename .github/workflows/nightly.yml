@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ matrix.check == 'soak' && 180 || 90 }}
     container:
-      image: debian:bookworm
+      image: python:3.15-slim-bookworm
       # Tests create network and mount namespaces, and expect orphaned processes to be reaped.
       options: --privileged --init --shm-size 4g
     env:
@@ -73,10 +73,14 @@ jobs:
           fetch-depth: 0 # Several checks run the last release beside this commit.
           persist-credentials: false
       - run: .ci/install-packages
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
       - if: matrix.check == 'compatible'
         uses: actions/setup-go@v5
         with:
-          go-version: stable
+          go-version: "1.27"
           cache: false
       - if: matrix.check == 'hosts'
         uses: mamba-org/setup-micromamba@v2

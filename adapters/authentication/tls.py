@@ -22,7 +22,7 @@ _PRIVATE_KEY = re.compile(r"-{5}BEGIN ([A-Z0-9 ]*PRIVATE KEY)-{5}.*?-{5}END \1-{
 def create_ssl_context(settings: TlsSettings) -> ssl.SSLContext:
     """Create a client SSL context. Raises ConfigError if a certificate or key cannot be used.
 
-    This avoids `ssl.create_default_context`, which since Python 3.13 rejects many private CAs that Java
+    This avoids `ssl.create_default_context`, which rejects many private CAs that Java
     accepts.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -54,7 +54,7 @@ def in_background[T](work: Awaitable[T]) -> Iterator[asyncio.Future[T]]:
 async def shielded[T](future: asyncio.Future[T]) -> T:
     """Return the future's result. If the caller is cancelled, the future continues, and its error is ignored.
 
-    In Python 3.14, `asyncio.shield` reports that error as unhandled, even if it is only a closed connection.
+    `asyncio.shield` reports that error as unhandled, even if it is only a closed connection.
     """
     if not future.done():
         try:

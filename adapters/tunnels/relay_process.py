@@ -124,12 +124,9 @@ def last_line(output: bytes) -> str:
 
 
 def has_exited(process: subprocess.Popen[bytes]) -> bool:
-    """Return whether a process has exited, without reaping it, so that its PID is not reused.
-
-    Where `os.waitid` is missing (macOS before Python 3.13), the process is reaped.
-    """
-    if process.returncode is not None or not hasattr(os, "waitid"):
-        return process.poll() is not None
+    """Return whether a process has exited, without reaping it, so that its PID is not reused."""
+    if process.returncode is not None:
+        return True
     try:
         return os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is not None
     except ChildProcessError:  # Another thread has just reaped it.

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import sys
 import threading
 from collections.abc import Iterable
@@ -12,7 +11,6 @@ from os import O_RDONLY, close, listdir, read  # Tests replace these in `os`.
 from os import open as open_file
 from pathlib import Path
 from subprocess import Popen
-from types import FrameType
 from typing import Any, Final
 from weakref import WeakSet
 
@@ -46,20 +44,9 @@ def working_threads() -> set[str]:
     """Return the IDs of the other threads, including native ones, except for executor threads without a job."""
     threads = _threads() - _ignored
     if threads and not _jobs:
-        idle = {ident for ident, frame in _current_frames().items() if frame.f_code is _worker.__code__}
+        idle = {ident for ident, frame in sys._current_frames().items() if frame.f_code is _worker.__code__}
         threads -= {str(thread.native_id) for thread in threading.enumerate() if thread.ident in idle}
     return threads
-
-
-def _current_frames() -> dict[int, FrameType]:
-    """Return each thread's frame. Python 3.11 can deadlock if it collects garbage meanwhile (CPython issue 106883)."""
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        return sys._current_frames()
-    finally:
-        if was_enabled:
-            gc.enable()
 
 
 def is_any_runnable(threads: Iterable[str]) -> bool:

@@ -49,12 +49,9 @@ def build_bundle(output: Path) -> Path:
 
 
 def _copy_python(prefix: Path, bundle: Path) -> None:
-    """Copy the interpreter, the standard library and gssapi, and add the launcher."""
+    """Copy the interpreter and the standard library, and add the launcher."""
     shutil.copytree(prefix / _STDLIB, bundle / _STDLIB, ignore=shutil.ignore_patterns(*_UNUSED_MODULES))
     (bundle / _PACKAGES).mkdir()
-    for pattern in ("gssapi*", "decorator*"):
-        for path in (prefix / _PACKAGES).glob(pattern):
-            (shutil.copytree if path.is_dir() else shutil.copy)(path, bundle / _PACKAGES / path.name)
     (bundle / "bin").mkdir()
     shutil.copy(prefix / _PYTHON, bundle / _PYTHON)
     run("strip", *elf.binaries(bundle))
@@ -79,13 +76,9 @@ def _install_ktui(prefix: Path, bundle: Path) -> None:
         "--no-build-isolation",
     ]
     pip += ["--target", target, *(f"--platform={tag}_{platform.machine()}" for tag in tags)]
-    wheels = (
-        "--only-binary",
-        ":all:",
-        "--no-binary",
-        "pure-sasl",
-    )  # pure-sasl is pure Python, but has no wheel.
+    wheels = ("--only-binary", ":all:", "--no-binary", "gssapi,pure-sasl")  # These two have no Linux wheel.
     run(*pip, *wheels, "--require-hashes", "-r", ROOT / "locks/requirements-bundle.lock", PIP_USER="0")
+    run("strip", *elf.binaries(target / "gssapi"))
     run(*pip, ROOT, PIP_USER="0")
     shutil.move(target / "share", bundle)
     shutil.rmtree(target / "bin")

@@ -16,6 +16,8 @@ _PROGRAMS: Final = {
     "https://github.com/mamba-org/micromamba-releases, and put it on the PATH",
     "objdump": _BINUTILS,
     "strip": _BINUTILS,
+    "gcc": "Install gcc with apt or dnf",
+    "krb5-config": "Install libkrb5-dev with apt, or krb5-devel with dnf",
 }
 
 

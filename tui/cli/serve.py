@@ -106,7 +106,7 @@ def serve(
         command = shlex.join(visitor_command(without_environment(connection | given)))
         ConsoleServer(command, host=host.strip("[]"), port=port, proxy=proxy, token=token).serve()
     except OSError as error:
-        # asyncio puts the address before the reason, and from Python 3.13 also the error number.
+        # asyncio puts the address and the error number before the reason.
         reason = re.sub(r".*: (\[errno \d+\] )?", "", error.strerror or str(error))
         raise ConfigError(f"cannot listen on --host {host} --port {port}: {reason}") from None
     return 0

@@ -52,9 +52,6 @@ _FIELDS: Final = frozenset(
 _KCAT_FIELDS: Final = {"payload", "tstype"}
 _MAX_PARTITION: Final = 2**31 - 1
 _MAX_TIMESTAMP: Final = 2**63 - 1
-_KEY: Final = RecordPart.KEY
-_VALUE: Final = RecordPart.VALUE
-"""Python 3.11 looks up the members of an enum slowly."""
 _LABELS: Final = {part: f'"{part}"' for part in RecordPart}
 _BASE64: Final = "base64"
 _CONSOLE_VALUE_BYTES: Final = 64 << 10
@@ -238,7 +235,7 @@ class JsonLineParser:
             partition = _integer_field(document, "partition", _MAX_PARTITION)
         line_headers = tuple(_parse_headers(pairs)) if (pairs := document.get("headers")) else ()
         encoders = None if self.encoders is None else self.encoders.for_line(document, line_headers)
-        value = _encode_part(document, _VALUE, encoders, line_headers)
+        value = _encode_part(document, RecordPart.VALUE, encoders, line_headers)
         key = self._encode_key(document, encoders, line_headers)
         if "decoded" in document:
             _check_copied_numbers(document, key if self.key is None else None, encoders, line_headers)
@@ -290,7 +287,7 @@ class JsonLineParser:
     ) -> bytes | None:
         """Return the bytes of the configured key or, if there is none, of the line's key."""
         if self.key is None:
-            return _encode_part(document, _KEY, encoders, headers)
+            return _encode_part(document, RecordPart.KEY, encoders, headers)
         return self.key if encoders is None else encoders.encode_key(self.key)
 
 

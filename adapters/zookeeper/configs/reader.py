@@ -240,7 +240,6 @@ class TopicConfigReader:
         return RESPONSE_TIMEOUT_S + self._pool.network.allowance_s(None)
 
     async def _with_timeout[T](self, read: Awaitable[T]) -> T:
-        # In Python 3.11, `asyncio.wait_for` loses a cancellation that coincides with the result.
         async with asyncio.timeout(self._timeout_s):
             return await read
 

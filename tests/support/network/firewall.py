@@ -5,7 +5,6 @@ Everything listens on 127.0.0.1, so a caller is identified by its group ID, and 
 
 from __future__ import annotations
 
-import ctypes
 import os
 import shutil
 import subprocess
@@ -18,7 +17,6 @@ from typing import Final
 
 GROUPS: Final = range(50_000, 50_016)
 """The group IDs that the firewall can tell apart."""
-_CLONE_NEWNET: Final = 0x40000000
 _OWN_NAMESPACE: Final = Path("/proc/thread-self/ns/net")
 # A closed socket has no owner but still retransmits, so the group ID is copied to the connection. Each SYN clears the
 # mark first, because a caller can reuse the source port of a blocked connection.
@@ -88,7 +86,7 @@ class Firewall:
 def private_network() -> Iterator[Firewall]:
     """Move this thread, and the threads and processes that it starts, to a network with only a loopback device."""
     with _OWN_NAMESPACE.open("rb") as original:
-        _call_libc("unshare", _CLONE_NEWNET)
+        os.unshare(os.CLONE_NEWNET)
         try:
             subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
             settings = Path("/proc/sys/net/ipv4")
@@ -97,10 +95,4 @@ def private_network() -> Iterator[Firewall]:
                     (settings / name).write_text(str(value))
             yield Firewall(_OWN_NAMESPACE.readlink())
         finally:
-            _call_libc("setns", original.fileno(), _CLONE_NEWNET)
-
-
-def _call_libc(function: str, *arguments: int) -> None:
-    """Make a system call that `os` has only since Python 3.12."""
-    if getattr(ctypes.CDLL(None, use_errno=True), function)(*arguments):
-        raise OSError(ctypes.get_errno(), f"{function}: {os.strerror(ctypes.get_errno())}")
+            os.setns(original.fileno(), os.CLONE_NEWNET)

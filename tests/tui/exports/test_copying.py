@@ -5,7 +5,6 @@ from __future__ import annotations
 import io
 import json
 import random
-import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
 from itertools import islice
@@ -350,8 +349,8 @@ async def test_copying_a_too_deeply_nested_json_value_gives_an_error_instead_of_
     stub: StubRegistry,
 ) -> None:
     by_json = GeneratedSchema("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
-    # Deep enough to parse but not to serialize. Before Python 3.12, a comprehension takes a frame of its own.
-    depth = 700 if sys.version_info < (3, 12) else 1_200
+    # Deep enough to parse but not to serialize.
+    depth = 1_200
     deep = '{"a":' * depth + "1" + "}" * depth
     with pytest.raises(
         ConfigError, match="the value was not decoded when it was exported: the data is nested too deeply"
