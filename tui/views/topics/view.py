@@ -571,11 +571,9 @@ class TopicsView(DetailedTableView):
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels. With a Schema Registry, the schema takes the place of the chart."""
-        if self.state.settings.schema_registry is None or "chart" not in self.KEYS:
+        if self.state.settings.schema_registry is None:
             return self.KEYS
-        return {name: label for name, label in self.KEYS.items() if name != "chart"} | {
-            "show-schema": "schema"
-        }
+        return dict(("show-schema", "schema") if key[0] == "chart" else key for key in self.KEYS.items())
 
     def offered_commands(self) -> frozenset[str]:
         offered = super().offered_commands() | {
