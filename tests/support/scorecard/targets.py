@@ -26,6 +26,8 @@ _BATCHED_PAST: Final = 0
 """A step of the backfill holds a varying number of batches, and its few steps do not show their size."""
 _HIDDEN_IN_PAST: Final = 0
 """A step of the backfill can hide a short outage, and the backfill ends 15 minutes ago."""
+_PROVEN_GAP: Final = 85
+"""If the offsets prove that a short gap had no records, it is drawn as measured: its catch-up fills the cell."""
 _TWO_IN_TWENTY: Final = 2.5
 """A new console is watched for 150 seconds, so one false mark in twenty runs is 1.2 per hour."""
 _JOB_IN_COARSE_PAST: Final = 12.5
@@ -88,7 +90,7 @@ TARGETS: Final = {
     "2 min pause, slow catch-up": Target(6, new_marked=_HIDDEN_IN_PAST),
     "11 s stall, catch-up": Target(8, drawn=70, new_drawn=_HIDDEN_IN_PAST),
     "failover gap, catch-up": Target(7, new_drawn=_HIDDEN_IN_PAST),
-    "short failover gap, catch-up": Target(7, new_drawn=_HIDDEN_IN_PAST),
+    "short failover gap, catch-up": Target(7, drawn=_PROVEN_GAP, new_drawn=_HIDDEN_IN_PAST),
     "40 to one in 5 s": Target(8, 32),
     "40 to one in 15 s": Target(8, 32),
     "40 to one in 45 s": Target(8, 32),
