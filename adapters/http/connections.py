@@ -54,7 +54,11 @@ class _DeadlineReader(io.RawIOBase):
             if (remaining_s := self._deadline - time.monotonic()) <= 0:
                 raise TimeoutError
             self._socket.settimeout(remaining_s)
-        count = self._stream.readinto(buffer)
+        try:
+            count = self._stream.readinto(buffer)
+        except BrokenPipeError:
+            # OpenSSL answers an abrupt end of the stream with an alert, which a relay's socket rejects.
+            count = 0
         if self._deadline is None:
             self._deadline = time.monotonic() + self._timeout_s
         return count

@@ -156,7 +156,7 @@ def _read_into(body: bytearray, response: urllib3.BaseHTTPResponse, max_bytes: i
 
 
 def _default_tls() -> ssl.SSLContext:
-    """Return Python's default context, made to accept the same private CAs as Java on every Python version."""
+    """Return Python's default context, made to accept the same private CAs as Java."""
     context = ssl.create_default_context()
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
