@@ -81,9 +81,14 @@ _LIST_GROUPS: Final = WireMessage(
 )
 
 _API_VERSIONS: Final = WireMessage(
-    versions=range(5),
+    versions=range(6),
     flexible_from=3,
-    request=(WireField("client_software_name", TEXT, 3), WireField("client_software_version", TEXT, 3)),
+    request=(
+        WireField("client_software_name", TEXT, 3),
+        WireField("client_software_version", TEXT, 3),
+        WireField("cluster_id", TEXT, 5),
+        WireField("node_id", INT32, 5, default=-1),
+    ),
     answer=(
         _ERROR,
         WireField(
