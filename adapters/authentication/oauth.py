@@ -54,7 +54,7 @@ def redacted_token_url(credentials: OAuthLogin) -> str:
 def token_expiry(token: Secret) -> datetime | None:
     """Return the `exp` claim of a JWT without verifying it, or None if the token has none."""
     try:
-        claims = json.loads(base64.urlsafe_b64decode(token.reveal().split(".")[1] + "=="))
+        claims = json.loads(base64.urlsafe_b64decode(token.reveal().split(".")[1]))
         return datetime.fromtimestamp(claims["exp"], UTC)
     except LookupError, TypeError, ValueError, OverflowError, OSError, RecursionError:
         return None

@@ -141,7 +141,7 @@ def parse_topic_id(text: object) -> bytes | None:
     if not isinstance(text, str):
         return None
     try:
-        decoded = urlsafe_b64decode(text + "=" * (-len(text) % 4))
+        decoded = urlsafe_b64decode(text)
     except Base64Error, ValueError:
         return None
     return decoded if len(decoded) == TOPIC_ID_BYTES else None

@@ -67,8 +67,12 @@ def _build_class(cls: type[Any], *, eq: bool, kw_only: bool) -> type[Any]:
 def _with_slots_and_init(cls: type[Any], *, kw_only: bool, is_frozen: bool) -> type[Any]:
     if cls.__doc__ is None:
         cls.__doc__ = cls.__name__  # Otherwise `dataclass` inspects the signature, which is slow.
+    own_init = cls.__dict__.get("__init__")
+    cls.__init__ = (
+        own_init or object.__init__
+    )  # `dataclass` looks it up, which would compile an inherited one.
     new_class = dataclass(init=False, repr=False, eq=False, slots=True, kw_only=kw_only)(cls)
-    new_class.__init__ = cls.__dict__.get("__init__") or _LazyInit(new_class, is_frozen=is_frozen)
+    new_class.__init__ = own_init or _LazyInit(new_class, is_frozen=is_frozen)
     return new_class
 
 

@@ -9,7 +9,6 @@ from collections.abc import Iterable, Sequence
 from functools import cached_property
 from itertools import chain
 from operator import itemgetter
-from os.path import commonprefix
 from typing import Final
 
 WORD: Final = re.compile(r"[^\s.\-_:/,=]+")
@@ -114,4 +113,7 @@ class NameIndex:
 
 
 def _common_start(first: str, second: str) -> str:
-    return commonprefix((first, second))  # noqa: RUF071 - these are not paths
+    for length, (one, other) in enumerate(zip(first, second, strict=False)):
+        if one != other:
+            return first[:length]
+    return min(first, second)

@@ -39,5 +39,5 @@ async def remove_raft_voter(
 
 
 def _voter_fields(cluster_id: str | None, voter: int, directory_id: str) -> dict[str, object]:
-    directory = UUID(bytes=urlsafe_b64decode(f"{directory_id}=="))
+    directory = UUID(bytes=urlsafe_b64decode(directory_id))
     return {"cluster_id": cluster_id, "voter_id": voter, "voter_directory_id": directory}

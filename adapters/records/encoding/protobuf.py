@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterable, Iterator
 from typing import Any, Final
 
@@ -31,6 +32,9 @@ _PARSE_ERRORS: Final = (json_format.Error, ValueError, TypeError, LookupError, A
 _EXAMPLES: Final = {
     "google.protobuf.Timestamp": "2026-01-31T12:00:00Z", "google.protobuf.Duration": "1.5s",
 }  # fmt: skip
+
+# Protobuf passes standard Base64 to Python's URL-safe decoder, which decodes it correctly but warns.
+warnings.filterwarnings("ignore", "invalid character .* Base64", FutureWarning, "google.protobuf")
 
 
 def create_encoder(schema: Schema) -> Encoder:

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import dataclasses
-import types
 from collections.abc import Collection, Mapping, Sequence
 from enum import Enum
 from itertools import count
-from typing import Any, Union, get_args, get_origin, get_type_hints
+from typing import Any, TypeAliasType, Union, get_args, get_origin, get_type_hints
 
 from tests.adapters.cluster.clusters import table
 
 _numbers = count(1)
 
 
+def unaliased(hint: Any) -> Any:
+    return hint.__value__ if isinstance(hint, TypeAliasType) else hint
+
+
 def sample(hint: Any, *, field: str = "") -> Any:
     """Return a value without defaults, in which all numbers differ. Raises TypeError for an unsupported type."""
+    hint = unaliased(hint)
     origin = get_origin(hint)
     if hint is bytes:
         return table(3, isr=(1, 2)) if field == "table" else next(_numbers).to_bytes(16, "big")
@@ -23,7 +27,7 @@ def sample(hint: Any, *, field: str = "") -> Any:
         return hint(next(_numbers))
     if hint is bool:
         return True
-    if origin in (Union, types.UnionType):
+    if origin is Union:
         return sample(next(each for each in get_args(hint) if each is not type(None)), field=field)
     if origin is tuple:
         members = get_args(hint)
@@ -61,7 +65,8 @@ def bare(kind: Any) -> Any:
 
 
 def _minimal_value(hint: Any, name: str) -> Any:
-    if get_origin(hint) in (Union, types.UnionType) and type(None) in get_args(hint):
+    hint = unaliased(hint)
+    if get_origin(hint) is Union and type(None) in get_args(hint):
         return None
     origin = get_origin(hint)
     if isinstance(origin, type) and issubclass(origin, Mapping):

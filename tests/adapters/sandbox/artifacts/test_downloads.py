@@ -146,6 +146,8 @@ def test_sandbox_takes_intact_jars_from_the_local_maven_repository_instead_of_do
     assert [path for path in repository.requested_jars if "/b/" in path or "/c/" in path] == []
 
 
+# Only a fork inherits the patched lock file, and the children do not use the repository's threads.
+@pytest.mark.filterwarnings("ignore:.*use of fork:DeprecationWarning")
 def test_two_concurrent_processes_download_sandbox_jars_once(
     repository: Repository, settings: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
