@@ -119,16 +119,17 @@ async def test_memory_does_not_grow_with_the_output(
     monkeypatch.setattr(printer, "MAX_FITTED_ROWS", 10)
     table = rows(*[FULL] * 100)
     peaks = []
-    for count in (30, 30, 80):  # The first run imports modules, and even the small ones fill the buffer.
+    for count in (10, 10, 60):  # The first run imports modules.
         serve(replace(CLUSTER, topics=TopicMap.of(Topic(f"t{n}", None, False, table) for n in range(count))))
         with (tmp_path / "out").open("w") as file, redirect_stdout(file):
             tracemalloc.start()
             await list_partitions(TARGET, PartitionFilter(), **output)
             peaks.append(tracemalloc.get_traced_memory()[1])
             tracemalloc.stop()
-    assert peaks[2] < peaks[1] + 100_000
+    # The peak varies by about 100 kB at any size. Keeping the 5,000 extra lines would take over 500 kB.
+    assert peaks[2] < peaks[1] + 200_000
     text = (tmp_path / "out").read_text()
-    assert (len(json.loads(text)["partitions"]) if "as_json" in output else text.count("\n") - 1) == 8_000
+    assert (len(json.loads(text)["partitions"]) if "as_json" in output else text.count("\n") - 1) == 6_000
 
 
 @pytest.mark.parametrize(("brokers", "sizes"), [((), [(1, 9), (0, 5)]), ((2,), [(0, 3), (1, None)])])
