@@ -17,7 +17,7 @@ from tests.tools.ktui_at import ROOT
 
 pytestmark = pytest.mark.skipif(shutil.which("git") is None, reason="git is not on PATH")
 TOOL = "tests/tools/ktui_at.py"
-LOCK = "locks/requirements-dev.lock"
+LOCK = "locks/requirements.lock"
 PROGRAM = """
 import click, json, os, sys
 def main():

@@ -21,8 +21,8 @@ from pathlib import Path
 from typing import Final
 
 ROOT: Final = Path(__file__).resolve().parents[2]
-_LOCKS: Final = ("locks/requirements-dev.lock", "requirements-dev.lock")
-"""The lock file that has every extra, and its earlier location."""
+_LOCKS: Final = ("locks/requirements.lock", "requirements.lock")
+"""The lock file of ktui's own dependencies, and its earlier location."""
 
 
 class UnavailableCommitError(Exception):
@@ -51,7 +51,7 @@ class Commit:
 
     def python(self) -> Path:
         """Return an interpreter with the commit's ktui and locked libraries. The `ktui` script is next to it."""
-        paths = f"{self.source()}\n{self._libraries()}\n"
+        paths = "".join(f"{path}\n" for path in (self.source(), *self._libraries()))
         directory = self._directory / f"venv-{_digest(paths)}"
         return _cached(directory, lambda into: self._create_venv(into, paths)) / "bin/python"
 
@@ -61,13 +61,17 @@ class Commit:
     def _extract(self, directory: Path) -> None:
         subprocess.run(["tar", "-x", "-C", directory], input=self._git("archive", self.id), check=True)
 
-    def _libraries(self) -> Path:
-        """Return the directory of the commit's libraries, which is that of `.venv` if it has the same versions."""
+    def _libraries(self) -> tuple[Path, ...]:
+        """Return the directories of the commit's libraries.
+
+        The extras come from `.venv`, because an old commit's development lock may have no wheels for this Python.
+        """
+        current = Path(sysconfig.get_path("purelib"))
         lock = _lock_in(self.source().parent)
         if _pins(lock) <= _pins(_lock_in(ROOT)):
-            return Path(sysconfig.get_path("purelib"))
+            return (current,)
         directory = self._directory.with_name(f"libraries-{_digest(lock.read_text())}")
-        return _cached(directory, lambda into: _install(lock, into))
+        return _cached(directory, lambda into: _install(lock, into)), current
 
     def _create_venv(self, directory: Path, paths: str) -> None:
         venv.create(directory, symlinks=True)
