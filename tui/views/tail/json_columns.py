@@ -27,6 +27,8 @@ _MIN_SHARE: Final = 0.8
 """The fraction of the records that must have a field for it to get a column."""
 _MIN_CONSTANT_SAMPLES: Final = 5
 """The number of records needed to conclude that a field always has the same value."""
+_MAX_SHOWN_DEPTH: Final = 50
+"""The JSON parser accepts more levels than a recursive function can format."""
 _OPERATION: Final = ("op",)
 """The field that says whether a Debezium event is an insert, an update or a delete. It follows the whole row."""
 
@@ -166,12 +168,15 @@ def format_json_value(value: object) -> str:
             return _format_nested(value)
 
 
-def _format_nested(value: object) -> str:
+def _format_nested(value: object, depth: int = 0) -> str:
     """Format a JSON value on one line, with quoted strings and unquoted field names."""
+    if depth > _MAX_SHOWN_DEPTH:
+        return "…"
     if isinstance(value, dict):
-        return "{" + ", ".join(f"{name}: {_format_nested(inner)}" for name, inner in value.items()) + "}"
+        fields = (f"{name}: {_format_nested(inner, depth + 1)}" for name, inner in value.items())
+        return "{" + ", ".join(fields) + "}"
     if isinstance(value, list):
-        return "[" + ", ".join(map(_format_nested, value)) + "]"
+        return "[" + ", ".join(_format_nested(inner, depth + 1) for inner in value) + "]"
     if isinstance(value, str) and not isinstance(value, NumberLiteral):
         return json.dumps(value, ensure_ascii=False)
     return format_json_value(value)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ktui.tui.views.tail.json_columns import JsonColumns, choose_columns, parse_json_object
 from ktui.widgets.text.cells import plain
 
@@ -47,3 +49,9 @@ def test_operation_of_a_single_debezium_event_gets_a_column() -> None:
     )
     titles = [column.title for column in choose_columns([("k", event)], 42).columns]
     assert titles == ["before", "after.id", "name", "version", "db", "op"]
+
+
+@pytest.mark.parametrize(("opening", "closing"), [("[", "]"), ('{"a":', "}")])
+def test_deeply_nested_json_is_cut_short(opening: str, closing: str) -> None:
+    deep = f'{{"id":"k3","deep":{opening * 1_200}1{closing * 1_200}}}'
+    assert "…" in shown(columns_for(4, 80), deep)
