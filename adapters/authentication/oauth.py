@@ -54,7 +54,9 @@ def redacted_token_url(credentials: OAuthLogin) -> str:
 def token_expiry(token: Secret) -> datetime | None:
     """Return the `exp` claim of a JWT without verifying it, or None if the token has none."""
     try:
-        claims = json.loads(base64.urlsafe_b64decode(token.reveal().split(".")[1]))
+        # Some issuers use the standard alphabet, about which the URL-safe decoder warns.
+        payload = token.reveal().split(".")[1].replace("-", "+").replace("_", "/")
+        claims = json.loads(base64.b64decode(payload, padded=False))
         return datetime.fromtimestamp(claims["exp"], UTC)
     except LookupError, TypeError, ValueError, OverflowError, OSError, RecursionError:
         return None

@@ -21,6 +21,7 @@ from bisect import bisect_right
 from collections.abc import Generator, Iterator
 from datetime import UTC, datetime
 from pathlib import Path
+from stat import S_ISREG
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.record_batch import RecordBatch
@@ -96,7 +97,7 @@ def find_files(directory: Path) -> MetadataFiles:
     subdirectory = directory / METADATA_DIR_NAME
     log_dir = subdirectory if subdirectory.is_dir() else directory
     try:
-        paths = sorted(path for path in log_dir.iterdir() if path.is_file())
+        paths = sorted(path for path in log_dir.iterdir() if S_ISREG(path.stat().st_mode))
     except OSError as error:
         raise ConfigError(f"{directory}: {error.strerror or error}") from error
     found = ((path, _SEGMENT.fullmatch(path.name)) for path in paths)

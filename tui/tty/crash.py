@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import importlib.metadata
+import locale
 import logging
 import os
 import platform
 import re
-import sys
 import traceback
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -61,7 +61,7 @@ def _report_lines(error: BaseException) -> Iterator[str]:
     """Yield the lines of the crash report: versions, terminal, time and tracebacks."""
     yield f"ktui {__version__}, Python {platform.python_version()}, {platform.system()} {platform.machine()}"
     yield ", ".join(f"{name} {_package_version(name)}" for name in _LIBRARIES)
-    yield f"terminal {os.environ.get('TERM', 'unknown')}, encoding {sys.getfilesystemencoding()}"
+    yield f"terminal {os.environ.get('TERM', 'unknown')}, encoding {locale.getencoding()}"
     yield datetime.now(UTC).isoformat(timespec="seconds")
     yield from _traceback_lines(error)
 

@@ -250,7 +250,8 @@ def _time_of_day_type(unit: timedelta) -> LogicalType:
 
     def write(value: str, _: Content) -> int:
         parsed = time.fromisoformat(value)
-        if parsed.tzinfo is not None:
+        # Python reads 24:00 as the start of the day.
+        if parsed.tzinfo is not None or value.removeprefix("T").startswith("24"):
             raise ValueError
         _parse_sub_microseconds(value, 0)
         return _divide_exactly(datetime.combine(_EPOCH.date(), parsed, UTC) - _EPOCH, unit)

@@ -1,12 +1,13 @@
 from __future__ import annotations
 
+import base64
 import json
 import time
 from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError, token_expiry
 from ktui.adapters.authentication.security import OAuthLogin
 from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
 from ktui.adapters.authentication.token_source import TokenSource
@@ -102,3 +103,10 @@ async def test_rejected_client_secret_is_reported_although_the_old_token_is_vali
     for _ in range(2):
         with pytest.raises(TokenRejectedError):
             await source.token("h")
+
+
+@pytest.mark.parametrize("encode", [base64.b64encode, base64.urlsafe_b64encode])
+@pytest.mark.parametrize("padded", [False, True])
+def test_token_expiry_is_read_in_both_base64_alphabets(encode, padded: bool) -> None:
+    payload = encode(b'{"exp": 1800000000, "sub": "???>>>~~~x"}', padded=padded).decode()
+    assert token_expiry(Secret(f"header.{payload}.signature")).timestamp() == 1_800_000_000

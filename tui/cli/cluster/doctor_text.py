@@ -68,8 +68,7 @@ def installation_lines() -> Iterator[str]:
     colour = os.environ.get("COLORTERM") or "unknown"
     yield (
         f"  terminal   TERM {safe(term)}, colors {safe(colour)}, {size.columns}x{size.lines}, "
-        f"{locale.getpreferredencoding(False)}"
-        + ("" if sys.stdin.isatty() else ", standard input is not a terminal")
+        f"{locale.getencoding()}" + ("" if sys.stdin.isatty() else ", standard input is not a terminal")
     )
     yield f"  config     {_describe_config_file()}"
     yield f"  log        {_describe_log_path(default_log_path())}"

@@ -129,6 +129,8 @@ MILLIS = logical("long", "timestamp-millis")
     ("fields", "text", "complaint"),
     [
         ({"id": "long"}, '{"id": "7"}', 'id: expected long, got "7"'),
+        ({"at": logical("int", "time-millis")}, '{"at": "24:00:00"}',
+         'at: expected int (time-millis) such as 12:00:00.250, got "24:00:00"'),
         ({"id": "long"}, '{"id": 1.5}', "id: expected long, got 1.5"),
         ({"id": "long"}, '{"id": true}', "id: expected long, got true"),
         ({"id": "int"}, '{"id": 2147483648}', "id: expected int, got 2147483648"),
