@@ -35,6 +35,10 @@ def _same_but_numbers(old: object, new: object) -> bool:
     return re.sub(r"\d+", "", str(old)) == re.sub(r"\d+", "", str(new))
 
 
+def _same_but_seconds(old: object, new: object) -> bool:
+    return re.sub(r"\d+s\b", "", str(old)) == re.sub(r"\d+s\b", "", str(new))
+
+
 class Expected(NamedTuple):
     command: str
     """A regular expression for the start of the command."""
@@ -60,6 +64,7 @@ EXPECTED: Final = (
     Expected("", "taken_at|since|behind_s|age_s|caught_up_age_s", "Depends on the time of the run"),
     Expected("group history", "until|lag.at", "The time range ends at the time of the run"),
     Expected("group (history|reset|delete)", "doubts|warnings", "The text has an age", _same_but_numbers),
+    Expected("group why", "evidence", "The text says how long the group was watched", _same_but_seconds),
     Expected("partition reassign", "rollback_file", "Each run names a file of its own"),
     Expected(
         "status|quorum",
