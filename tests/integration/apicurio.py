@@ -38,6 +38,9 @@ class Apicurio:
     def is_responding(self) -> bool:
         try:
             self._request("/subjects")
+        except urllib.error.HTTPError as response:
+            response.close()
+            return False
         except OSError:
             return False
         return True

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import urllib.error
 import urllib.request
@@ -70,10 +69,10 @@ class WithConnect:
         self.request(f"/connectors/{name}/config", config, "PUT")
         self.wait_for(name, "RUNNING", "RUNNING")
         place.write_text("size=none\n")
-        with contextlib.suppress(
-            urllib.error.HTTPError
-        ):  # the response says that the connector did not start
+        try:
             self.request(f"/connectors/{name}/restart", method="POST")
+        except urllib.error.HTTPError as response:  # It says that the connector did not start.
+            response.close()
 
     @classmethod
     def running(cls, folder: Path, state: Path) -> Iterator[WithConnect]:

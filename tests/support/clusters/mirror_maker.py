@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Final
+from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
 import pytest
@@ -112,9 +113,14 @@ def mirror_maker_on_connect(source: Real, target: Real, directory: Path, topics:
 
 def _try_put(url: str, document: Mapping[str, str]) -> bool:
     request = Request(url, json.dumps(document).encode(), {"Content-Type": "application/json"}, method="PUT")
-    with suppress(OSError), urlopen(request, timeout=SERVER_PATIENCE_S):
-        return True
-    return False
+    try:
+        urlopen(request, timeout=SERVER_PATIENCE_S).close()
+    except HTTPError as response:
+        response.close()
+        return False
+    except OSError:
+        return False
+    return True
 
 
 @dataclass
