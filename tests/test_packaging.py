@@ -62,7 +62,9 @@ def test_development_lock_file_pins_the_same_versions_as_the_release_lock_files(
         for name in (*LOCKS, "requirements-bundle.lock")
     )
     assert shipped <= run <= developers
-    assert shipped <= bundled <= developers
+    assert shipped <= bundled
+    # Development needs no compiler, so it leaves out the `kerberos` extra.
+    assert {entry.split("==")[0] for entry in bundled - developers} == {"gssapi", "decorator"}
     declared = {re.split(r"[<>=]", line)[0] for line in PROJECT["dependencies"]}
     assert declared <= {entry.split("==")[0] for entry in shipped}
 
