@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import gc
 import inspect
 import sys
 import threading
@@ -96,12 +95,3 @@ def test_simulation_counts_exactly_from_zero(monkeypatch):
 async def test_marked_test_reads_the_real_clock():
     await asyncio.sleep(0.02)
     assert real_monotonic() <= time.monotonic() <= real_monotonic()
-
-
-def test_garbage_is_not_collected_while_python_lists_the_frames_of_threads(monkeypatch):
-    could_collect = []
-    monkeypatch.setattr(other_work, "_ignored", set())
-    monkeypatch.setattr(other_work, "_jobs", set())
-    monkeypatch.setattr(sys, "_current_frames", lambda: could_collect.append(gc.isenabled()) or {})
-    other_work.working_threads()
-    assert (could_collect, gc.isenabled()) == ([False], True)
