@@ -285,12 +285,14 @@ def test_a_broker_that_is_cut_off_from_the_quorum_is_not_shown_as_up(
 def test_rolling_restart_and_controller_failover_trigger_no_alerts(tmp_path: Path, report: Report) -> None:
     with observed(SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 2, 3), report) as (watcher, hook, _):
         cluster = watcher.real.cluster
-        seen = set()
+        seen = {}
         for topic in ("orders", "payments"):
             watcher.real.client.create(topic, 2, 2)
 
         def note(state: Any) -> None:
-            seen.update((problem.kind, problem.next) for problem in state.problems.problems)
+            for problem in state.problems.problems:
+                beside = [each.key for each in state.problems.problems]
+                seen.setdefault((problem.kind, problem.next), f"{problem.key} ({problem.reason}) in {beside}")
 
         watcher.live.on_state = note
         for broker in ("broker-1", "broker-2"):
@@ -308,7 +310,8 @@ def test_rolling_restart_and_controller_failover_trigger_no_alerts(tmp_path: Pat
             watcher.wait("the controller is back")
 
         kinds, actions = ({str(pair[side]) for pair in seen} for side in (0, 1))
+        history = "\n".join(seen.values())
         assert "controller-missing" in kinds
-        assert kinds.isdisjoint({"broker-cut-off", "broker-disk-replaced", "broker-flapping"})
-        assert actions.isdisjoint({"restart-broker", "replace-voter", "check-quorum-access"})
+        assert kinds.isdisjoint({"broker-cut-off", "broker-disk-replaced", "broker-flapping"}), history
+        assert actions.isdisjoint({"restart-broker", "replace-voter", "check-quorum-access"}), history
         assert hook.alerts == []
