@@ -97,7 +97,13 @@ def find_files(directory: Path) -> MetadataFiles:
     subdirectory = directory / METADATA_DIR_NAME
     log_dir = subdirectory if subdirectory.is_dir() else directory
     try:
-        paths = sorted(path for path in log_dir.iterdir() if S_ISREG(path.stat().st_mode))
+        named = (
+            path
+            for path in log_dir.iterdir()
+            if _SEGMENT.fullmatch(path.name) or _CHECKPOINT.fullmatch(path.name)
+        )
+        # `is_file` would hide a permission error.
+        paths = sorted(path for path in named if S_ISREG(path.stat().st_mode))
     except OSError as error:
         raise ConfigError(f"{directory}: {error.strerror or error}") from error
     found = ((path, _SEGMENT.fullmatch(path.name)) for path in paths)

@@ -12,7 +12,7 @@ from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.recordings.documents import ChapterState, DataLossStep
-from ktui.adapters.recordings.metadata_tape import MetadataLogTape
+from ktui.adapters.recordings.metadata_tape import MetadataLogTape, find_files
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.metadata_log.record_builders import broker, change, partition, topic
@@ -300,3 +300,22 @@ def test_metadata_log_replay_ends_with_the_same_topics_as_applying_every_batch_d
     player = Player(MetadataLogTape(log_dir.path))
     player.seek(player.tape.ends_at)
     assert {each.name: each.table for each in player.snapshot.topics} == emitted
+
+
+def test_unrelated_file_that_has_vanished_does_not_hide_the_log(tmp_path: Path) -> None:
+    (tmp_path / f"{0:020}.log").touch()
+    (tmp_path / "quorum-state.tmp").symlink_to("gone")
+    assert len(find_files(tmp_path).segments) == 1
+
+
+def test_directory_that_cannot_be_entered_is_reported_as_denied(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def deny(*_: object) -> None:
+        raise PermissionError(13, "Permission denied")
+
+    (tmp_path / f"{0:020}.log").touch()
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "stat", deny)  # File modes do not stop root.
+        with pytest.raises(ConfigError, match="Permission denied"):
+            find_files(tmp_path)
