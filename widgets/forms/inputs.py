@@ -23,6 +23,7 @@ from ktui.widgets.forms.exact_text import (
 )
 from ktui.widgets.lines.line_widget import LineWidget
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.text.prefixes import common_prefix
 
 LINES_HEIGHT = 3
 
@@ -59,7 +60,7 @@ class LinesInput(TextArea):
         prefix = self.text_before_cursor
         matches = [word for word in self._words if word.startswith(prefix)]
         if matches:
-            self.insert(_common_prefix(matches)[len(prefix) :])
+            self.insert(common_prefix(min(matches), max(matches))[len(prefix) :])
 
     def action_cursor_up(self, select: bool = False) -> None:
         """Move the cursor up, or focus the previous field from the first line."""
@@ -98,15 +99,6 @@ class LinesInput(TextArea):
         self.wrapped_document = MaskedWrapping(self.document, tab_width=self.indent_width)
         self.navigator = DocumentNavigator(self.wrapped_document)
         self._rewrap_and_refresh_virtual_size()
-
-
-def _common_prefix(words: Sequence[str]) -> str:
-    """Return the longest prefix that all the words share."""
-    first = min(words)
-    last = max(words)
-    return first[
-        : next((index for index, (a, b) in enumerate(zip(first, last, strict=False)) if a != b), len(first))
-    ]
 
 
 class Choice(LineWidget, can_focus=True):

@@ -11,6 +11,8 @@ from itertools import chain
 from operator import itemgetter
 from typing import Final
 
+from ktui.widgets.text.prefixes import common_prefix
+
 WORD: Final = re.compile(r"[^\s.\-_:/,=]+")
 _SAMPLE_SIZE: Final = 24
 _LONG_LIST: Final = 500
@@ -76,7 +78,7 @@ class NameIndex:
         high = len(names)
         while low < high and not names[low] == names[high - 1] == name:
             shared = self._shared_by(low, high)
-            fork = len(shared if name.startswith(shared) else _common_start(name, shared))
+            fork = len(shared if name.startswith(shared) else common_prefix(name, shared))
             forks.append(fork)
             if fork == len(name):
                 break
@@ -88,7 +90,7 @@ class NameIndex:
         if word not in self._implied:
             text = self._text
             first, last = (text.rfind("\n", 0, at) + 1 for at in (text.find(word), text.rfind(word)))
-            shared = _common_start(text[first : first + self.longest], text[last : last + self.longest])
+            shared = common_prefix(text[first : first + self.longest], text[last : last + self.longest])
             self._implied[word] = len(shared.partition("\n")[0])
         return self._implied[word]
 
@@ -108,12 +110,5 @@ class NameIndex:
 
     def _shared_by(self, low: int, high: int) -> str:
         if (low, high) not in self._shared:
-            self._shared[low, high] = _common_start(self.names[low], self.names[high - 1])
+            self._shared[low, high] = common_prefix(self.names[low], self.names[high - 1])
         return self._shared[low, high]
-
-
-def _common_start(first: str, second: str) -> str:
-    for length, (one, other) in enumerate(zip(first, second, strict=False)):
-        if one != other:
-            return first[:length]
-    return min(first, second)

@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.fitting import ELLIPSIS, text_width
+from ktui.widgets.text.prefixes import common_prefix
 
 LEADING_ZEROS: Final = ("\0\0", r"\x00\x00", "0x0000")
 """The start of such a key, in each form in which it is shown."""
@@ -34,7 +35,7 @@ class SharedKeyParts:
 
     def _shared_with(self, key: str) -> tuple[str, str]:
         start, end = self._shared.get(key[:2], (key[:_MAX_SHARED_LENGTH], key[-_MAX_SHARED_LENGTH:]))
-        return _common_start(start, key), _common_start(end[::-1], key[: -len(end) - 1 : -1])[::-1]
+        return common_prefix(start, key), common_prefix(end[::-1], key[: -len(end) - 1 : -1])[::-1]
 
     def shorten(self, key: str, width: int) -> str:
         """Cut as much of the shared start as necessary, then the shared end, then the middle. No escape is split."""
@@ -66,11 +67,6 @@ def _without_shared(pieces: list[str], shared: int, width: int) -> list[str]:
         dropped += len(pieces[first])
         first += 1
     return pieces[first:]
-
-
-def _common_start(first: str, second: str) -> str:
-    pairs = enumerate(zip(first, second, strict=False))
-    return first[: next((index for index, (one, other) in pairs if one != other), len(second))]
 
 
 def _fitting(pieces: list[str], width: int) -> list[str]:
