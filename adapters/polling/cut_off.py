@@ -51,6 +51,8 @@ class CutOffPoller(Poller):
         self._quorum_observed.set()
         if self._cut_off:
             self._report(self._cut_off & self._suspects())
+        # The next comparison is seconds away. Until then, a broker that was just unfenced would look cut off.
+        self.set_stale({broker for broker in self._stale if not self.is_caught_up(broker)})
 
     def set_stale(self, brokers: set[int]) -> None:
         """Report these brokers too, which a comparison with other brokers has shown to be stale."""

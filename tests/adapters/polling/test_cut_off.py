@@ -10,7 +10,7 @@ from unittest.mock import Mock
 import pytest
 
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
-from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.cluster.model import Quorum, QuorumReplica
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.polling import cut_off
@@ -109,3 +109,22 @@ def test_broker_is_not_reported_as_cut_off_if_it_can_forward_requests_to_the_quo
 
     assert not any(brokers.reported(lambda at: WITHOUT_3))
     assert brokers.requests == 2
+
+
+@pytest.mark.parametrize(
+    ("broker_3", "expected"),
+    [
+        pytest.param(replica(3), [], id="caught-up"),
+        pytest.param(replace(replica(3), caught_up_age_s=20), ["broker 3"], id="catching-up"),
+        pytest.param(replica(3, age_s=40), ["broker 3"], id="not-fetching"),
+    ],
+)
+def test_stale_broker_is_cleared_before_the_next_comparison_once_the_leader_sees_it_caught_up(
+    brokers: Brokers, broker_3: QuorumReplica, expected: list[str]
+) -> None:
+    poller = CutOffPoller(brokers.state)
+    poller.set_stale({3})
+
+    poller.learn(QuorumResponse(replace(FOLLOWED, observers=(*WITHOUT_3.observers, broker_3)), {}))
+
+    assert brokers.state.fault_locations(poller.what) == expected
