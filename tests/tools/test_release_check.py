@@ -65,10 +65,28 @@ def test_every_path_of_the_product_exists():
     assert [path for path in PRODUCT if not any(ROOT.glob(path))] == []
 
 
-def test_gate_resumes_from_a_record_that_git_ignores(root):
+def test_gate_resumes_without_a_commit_of_its_record(root):
     gate_of(root, first="true", second="true").run(["first"], lambda text: None)
-    assert subprocess.check_output(["git", "status", "--porcelain"], cwd=root) == b""
-    assert gate_of(root, first="true", second="true").due() == ["second"]
+    gate = gate_of(root, first="true", second="true")
+    assert gate.due() == ["second"]
+    resume(gate)
+    assert gate.is_green()
+
+
+def test_gate_resumes_in_a_new_clone_from_the_committed_record(root, tmp_path_factory):
+    gate_of(root, first="true", second="true").run(["first"], lambda text: None)
+    commit(root, {RECORD: (root / RECORD).read_text()})
+    subprocess.run(["git", "clone", "-q", root, clone := tmp_path_factory.mktemp("clone")], check=True)
+    gate = gate_of(clone, first="true", second="true")
+    assert gate.due() == ["second"]
+    resume(gate)
+    assert gate.is_green()
+
+
+def test_commit_of_the_record_is_no_fix_for_a_failed_check(root):
+    resume(gate := gate_of(root, only="false"))
+    commit(root, {RECORD: (root / RECORD).read_text()})
+    assert gate.due() == []
 
 
 def test_failed_check_is_rerun_only_after_a_fix_and_older_passes_are_marked(root):

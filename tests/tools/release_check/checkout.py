@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 from typing import Final
 
-from tests.tools.release_check.record import GateError
+from tests.tools.release_check.record import RECORD, GateError
 from tools.distributions import PACKAGE_SOURCES
 
 PRODUCT: Final = (
@@ -18,6 +18,8 @@ PRODUCT: Final = (
     "tools/single_file*",
 )
 """The paths that decide what users run. Documents, tests and the other tools do not."""
+_ALL_BUT_RECORD: Final = ("--", f":(exclude){RECORD}")
+"""The gate's own record is never a change to what it tests."""
 
 
 class Checkout:
@@ -31,15 +33,15 @@ class Checkout:
             raise GateError("needs git and a clone of the repository") from None
 
     def is_clean(self) -> bool:
-        return not self._git("status", "--porcelain", "--untracked-files=normal")
+        return not self._git("status", "--porcelain", "--untracked-files=normal", *_ALL_BUT_RECORD)
 
     def commits_since(self, commit: str) -> int | None:
-        """Return how many commits follow `commit`, or None if it is not in this branch's history."""
+        """Return how many later commits change more than the record, or None if `commit` is not on this branch."""
         try:
             self._git("merge-base", "--is-ancestor", commit, "HEAD")
         except subprocess.CalledProcessError:
             return None
-        return int(self._git("rev-list", "--count", f"{commit}..HEAD"))
+        return int(self._git("rev-list", "--count", f"{commit}..HEAD", *_ALL_BUT_RECORD))
 
     def has_product_of(self, commit: str) -> bool:
         return not self._git("diff", "--name-only", commit, "HEAD", "--", *PRODUCT)

@@ -1,4 +1,4 @@
-"""The record of every attempt. The gate resumes from it, and git ignores it."""
+"""The record of every attempt, from which the gate resumes."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 RECORD: Final = ".release-record.jsonl"
-"""Kept apart from the logs, so that `dev.py clean` does not discard hours of results."""
+"""Tracked by git, unlike the logs, so that hours of results outlast a clone or a machine."""
 
 
 class GateError(Exception):
