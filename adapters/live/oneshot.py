@@ -483,11 +483,13 @@ class OpenCluster:
         if self.confirmation is None:
             with suppress(AdapterError):
                 await poll.stale_views.check()
+        # A broker can catch up during the next check, but the snapshot would still be its stale view.
+        stale = poll.state.fault_locations(CUT_OFF_FAULT)
         await poll.cut_off.poll()
         known = {
             fault.where for fault in snapshot.faults if fault.what == CUT_OFF_FAULT and self.confirmation
         }
-        if known.issuperset(poll.state.fault_locations(CUT_OFF_FAULT)):
+        if known.issuperset((*stale, *poll.state.fault_locations(CUT_OFF_FAULT))):
             return self._with_newest_faults(snapshot, {HUNG})
         return await self._poll_again()
 

@@ -192,6 +192,37 @@ async def test_snapshot_is_partial_if_a_stale_view_could_not_be_replaced(failing
         await opened.close()
 
 
+@pytest.mark.parametrize(
+    ("stale", "stale_later", "reads_again"),
+    [
+        pytest.param(set(), set(), False, id="never-stale"),
+        pytest.param({1}, {1}, True, id="still-stale"),
+        pytest.param({1}, set(), True, id="caught-up-meanwhile"),
+        pytest.param(set(), {1}, True, id="found-later"),
+    ],
+)
+async def test_snapshot_is_read_again_if_any_check_finds_a_stale_broker(
+    stale: set[int], stale_later: set[int], reads_again: bool
+) -> None:
+    pool = cast(BrokerPool, NowherePool())
+    pool.security = PLAINTEXT  # type: ignore[misc]
+    target = ConnectionConfig(timeout_s=PATIENCE_S)
+    polling: Any = PollSource(target, pool, pool)
+    polling.stale_views.check = AsyncMock(side_effect=lambda: polling.cut_off.set_stale(stale))
+    polling.cut_off.poll = AsyncMock(side_effect=lambda: polling.cut_off.set_stale(stale_later))
+    cluster = SimpleNamespace(
+        sources=[], zookeeper=None, poll=polling, pool=BrokerPool(()), target=target, close=_nothing
+    )
+    opened: Any = open_fake_cluster(cluster)
+    opened._poll_again = AsyncMock()
+    try:
+        await opened._with_cut_off_brokers(ClusterSnapshot(is_loaded=True))
+    finally:
+        await opened.close()
+
+    assert opened._poll_again.called is reads_again
+
+
 def test_failed_topic_listing_raises_an_error_instead_of_returning_no_topics() -> None:
     whole = ClusterSnapshot(is_loaded=True)
     assert require_topics(whole) is whole
