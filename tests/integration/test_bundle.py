@@ -109,9 +109,7 @@ def test_standalone_bundle_is_under_80_mb_and_has_a_checksum_and_all_licences(
     licensed = {
         path.name.rpartition("-")[0].lower().replace("_", "-") for path in unpacked.glob("licenses/*")
     }
-    locked = re.findall(
-        r"^([\w-]+)==\S+ \\", (ROOT / "locks/requirements-bundle.lock").read_text(), re.MULTILINE
-    )
+    locked = re.findall(r"^([\w-]+)==", (ROOT / "locks/requirements-bundle.lock").read_text(), re.MULTILINE)
     assert {"python", "openssl", "gssapi", "kafka-ktui", "textual", *locked} <= licensed
 
 
