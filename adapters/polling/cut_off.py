@@ -46,12 +46,12 @@ class CutOffPoller(Poller):
         return PERIOD_S
 
     def learn(self, response: QuorumResponse | None) -> None:
-        """Store the leader's view, or None if there is no leader, and clear the brokers that fetch again."""
+        """Store the leader's view, or None if there is no leader, and clear the brokers that have recovered."""
         self._quorum = None if response is None else response.quorum
         self._quorum_observed.set()
         if self._cut_off:
             self._report(self._cut_off & self._suspects())
-        # The next comparison is seconds away. Until then, a broker that was just unfenced would look cut off.
+        # Do not wait for the next comparison, or a broker that was just unfenced would look cut off for seconds.
         self.set_stale({broker for broker in self._stale if not self.is_caught_up(broker)})
 
     def set_stale(self, brokers: set[int]) -> None:

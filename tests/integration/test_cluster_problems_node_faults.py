@@ -303,7 +303,7 @@ def test_rolling_restart_and_controller_failover_trigger_no_alerts(tmp_path: Pat
             leader = f"controller-{quorum_leader(str(cluster.bootstrap_controllers)).id}"
             cluster.inject_fault(fault, leader)
             watcher.wait("another controller leads", f"amber controller-missing:{leader.partition('-')[2]}")
-            # Kafka can fence a broker before it has switched from a hung leader. It then has to rejoin its ISRs.
+            # A broker that is slow to leave a hung leader is fenced, and then has to rejoin its ISRs.
             possible = {"broker-fenced", "broker-catching-up"} if fault is FaultAction.HANG else set()
             assert {each["kind"] for key, each in watcher.listed().items() if "broker" in key} <= possible
             cluster.inject_fault(cure, leader)

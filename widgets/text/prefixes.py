@@ -1,4 +1,4 @@
-"""The prefix that two texts share."""
+"""The prefix that two strings share."""
 
 
 def common_prefix(first: str, second: str) -> str:

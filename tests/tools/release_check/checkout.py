@@ -36,7 +36,7 @@ class Checkout:
         return not self._git("status", "--porcelain", "--untracked-files=normal", *_ALL_BUT_RECORD)
 
     def commits_since(self, commit: str) -> int | None:
-        """Return how many later commits change more than the record, or None if `commit` is not on this branch."""
+        """Count the later commits that change a file other than the record. Return None for another branch's commit."""
         try:
             self._git("merge-base", "--is-ancestor", commit, "HEAD")
         except subprocess.CalledProcessError:
