@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
@@ -58,6 +58,16 @@ class Consoles:
     def forget_the_past(self) -> None:
         for seen in self.states.values():
             del seen[:-1]
+
+    def blamed(self, brokers: Collection[int]) -> list[str]:
+        """Describe each state that does not show one of these brokers as up."""
+        return [
+            f"{route}, state {index} of {len(seen)}: {state.snapshot.broker(broker)} {state.snapshot.faults}"
+            for route, seen in self.states.items()
+            for index, state in enumerate(seen)
+            for broker in brokers
+            if not is_shown_up(state, broker)
+        ]
 
     @property
     def every_state(self) -> list[ClusterState]:
@@ -161,9 +171,7 @@ def test_graceful_rolling_restart_raises_no_alert(
             consoles.wait(lambda state, broker=broker: not is_shown_up(state, broker), "the broker has left")
             proxied.sandbox.inject_fault(FaultAction.RESTART, f"broker-{broker}")
             consoles.wait_until_healthy()
-            assert all(
-                is_shown_up(state, other) for state in consoles.every_state for other in {*BROKERS} - {broker}
-            )
+            assert not consoles.blamed({*BROKERS} - {broker}), f"while broker {broker} restarted"
             consoles.forget_the_past()
         assert [value for name, value in watcher.samples().items() if name.startswith("ktui_up")] == [1, 1]
         assert not [line for line in watcher.printed.splitlines() if line.startswith("{")]
