@@ -117,7 +117,7 @@ async def test_pool_tracks_how_long_a_broker_has_been_unresponsive() -> None:
 
 async def test_request_does_not_time_out_if_ktui_itself_stalls_for_longer_than_the_timeout() -> None:
     def after_a_pause(_: ReceivedRequest) -> bytes:
-        time.sleep(SHORT_S + 0.7)
+        time.sleep(SHORT_S + 3)  # The timeout grows with the measured round trip, which is longer under load.
         return b"yes"
 
     async with pool_via_link(SlowLink(rtt_s=0.01), Stub(responses={METADATA: after_a_pause})) as pool:
