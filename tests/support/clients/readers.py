@@ -110,6 +110,11 @@ class Readers:
 
         return leave
 
+    def crashes(self) -> list[BaseException]:
+        """Return the errors that ended aiokafka members. Unlike those of threads, pytest does not report them."""
+        ended = (task for task in self._tasks if task.done() and not task.cancelled())
+        return [error for task in ended if (error := task.exception())]
+
     # librdkafka
 
     def _librdkafka(

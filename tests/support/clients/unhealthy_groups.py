@@ -118,9 +118,12 @@ class UnhealthyGroups:
 
     def wait_for(self, name: str, records: int) -> None:
         """Wait until the group has consumed this many records."""
-        wait_until(
-            lambda: self._readers.read[name] >= records, SERVER_PATIENCE_S, f"{name} has read {records}"
-        )
+        try:
+            wait_until(lambda: self.read(name) >= records, SERVER_PATIENCE_S, f"{name} has read {records}")
+        except AssertionError as error:
+            error.add_note(f"read: {self.read(name)}, written at a steady rate: {self._writers.sent[name]}")
+            error.add_note(f"crashed members: {self._readers.crashes()}")
+            raise
 
     def is_late(self, name: str) -> bool:
         """Return whether the members consume far slower than records are produced, as happens on a busy machine."""
