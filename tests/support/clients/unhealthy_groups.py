@@ -164,12 +164,14 @@ class UnhealthyGroups:
         name = self.topic(2)
         self.write(name, {0: 5, 1: 5})
         self.join(kind, name, MemberBehaviour(stays_s=1.5))
+        self._wait_until_listed(name)
         return ExpectedCause(name, LagCause.MEMBERS_COME_AND_GO)
 
     def too_few_members(self, kind: Kind) -> ExpectedCause:
         name = self.topic(4)
         self.write(name, dict.fromkeys(range(4), 8.0))
         self.join(kind, name, MemberBehaviour(pause_s=0.15))
+        self._wait_until_listed(name)
         return ExpectedCause(name, LagCause.TOO_FEW_MEMBERS)
 
     def hot_partition(self, kind: Kind) -> ExpectedCause:
@@ -177,12 +179,14 @@ class UnhealthyGroups:
         self.write(name, {0: 1, 1: 30, 2: 1})
         for _ in range(3):
             self.join(kind, name, MemberBehaviour(pause_s=0.15))
+        self._wait_until_listed(name)
         return ExpectedCause(name, LagCause.HOT_PARTITION, 1, key=HOT_KEY)
 
     def too_slow(self, kind: Kind) -> ExpectedCause:
         name = self.topic()
         self.write(name, {0: 20})
         self.join(kind, name, MemberBehaviour(pause_s=0.2))
+        self._wait_until_listed(name)
         return ExpectedCause(name, LagCause.TOO_SLOW, 0)
 
     def no_members(self, kind: Kind) -> ExpectedCause:
@@ -234,7 +238,7 @@ class UnhealthyGroups:
         """Create a group that is stuck at its first record and has never committed."""
         name = self.topic()
         self.join(kind, name, MemberBehaviour(stuck_at=(0, 0)))
-        self._wait_for_state(name, ConsumerGroupState.STABLE)
+        self._wait_until_listed(name, ConsumerGroupState.STABLE)
         since = time.monotonic()
         wait_until(lambda: time.monotonic() - since > BEGINS_S, SERVER_PATIENCE_S, f"{name} has begun")
         self.fill(name, {0: 5})
@@ -257,13 +261,13 @@ class UnhealthyGroups:
         self.fill(name, {0: 1_900}, value=b"x" * 1_000)
         return ExpectedCause(name, LagCause.RECORDS_LOST, 0, 5, besides=frozenset({LagCause.NO_MEMBERS}))
 
-    def _wait_for_state(self, name: str, state: ConsumerGroupState) -> None:
-        def has_state() -> bool:
+    def _wait_until_listed(self, name: str, state: ConsumerGroupState | None = None) -> None:
+        def is_listed() -> bool:
             # librdkafka can abort the process while it describes a group soon after a broker's restart.
             listed = retry_transient(lambda: self._admin.list_consumer_groups().result(SERVER_PATIENCE_S))
-            return any(each.group_id == name and each.state is state for each in listed.valid)
+            return any(each.group_id == name and state in (None, each.state) for each in listed.valid)
 
-        wait_until(has_state, SERVER_PATIENCE_S, f"{name} is {state.name}")
+        wait_until(is_listed, SERVER_PATIENCE_S, f"{name} is {state.name if state else 'listed'}")
 
     def read_and_leave(self, kind: Kind, name: str, counts: Mapping[int, int], records: int) -> None:
         """Consume and commit these records, and leave the group empty."""
@@ -276,7 +280,8 @@ class UnhealthyGroups:
             f"{name} has committed them",
         )
         leave()
-        self._wait_for_state(name, ConsumerGroupState.EMPTY)  # An aiokafka member leaves in the background.
+        # An aiokafka member leaves in the background.
+        self._wait_until_listed(name, ConsumerGroupState.EMPTY)
 
 
 MAKERS: Final[Mapping[LagCause, Callable[[UnhealthyGroups, Kind], ExpectedCause]]] = {
