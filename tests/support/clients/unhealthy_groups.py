@@ -118,10 +118,14 @@ class UnhealthyGroups:
 
     def wait_for(self, name: str, records: int) -> None:
         """Wait until the group has consumed this many records."""
+        self._wait_on_members(name, lambda: self.read(name) >= records, f"has read {records}")
+
+    def _wait_on_members(self, name: str, condition: Callable[[], bool], what: str) -> None:
+        """Wait until the condition holds. A timeout says what the group's clients have done."""
         try:
-            wait_until(lambda: self.read(name) >= records, SERVER_PATIENCE_S, f"{name} has read {records}")
+            wait_until(condition, SERVER_PATIENCE_S, f"{name} {what}")
         except AssertionError as error:
-            error.add_note(f"read: {self.read(name)}, written at a steady rate: {self._writers.sent[name]}")
+            error.add_note(f"read: {self.read(name)}, passed to the producer: {self._writers.sent[name]}")
             error.add_note(f"crashed members: {self._readers.crashes()}")
             raise
 
@@ -267,7 +271,7 @@ class UnhealthyGroups:
             listed = retry_transient(lambda: self._admin.list_consumer_groups().result(SERVER_PATIENCE_S))
             return any(each.group_id == name and state in (None, each.state) for each in listed.valid)
 
-        wait_until(is_listed, SERVER_PATIENCE_S, f"{name} is {state.name if state else 'listed'}")
+        self._wait_on_members(name, is_listed, f"is {state.name if state else 'listed'}")
 
     def read_and_leave(self, kind: Kind, name: str, counts: Mapping[int, int], records: int) -> None:
         """Consume and commit these records, and leave the group empty."""
