@@ -164,7 +164,8 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._intro.display = bool(self._intro.lines)
         if self._rows:
             first = self._first_field()
-            next((row for row in self._rows if row.spec.key == first), self._rows[0]).field.focus()
+            # `focus()` is deferred, so the top field would get any key that is typed at once.
+            self.set_focus(next((row for row in self._rows if row.spec.key == first), self._rows[0]).field)
         self._update_from_values()
         if self._initial_error:
             self._show_message(self._initial_error, Tone.BAD)

@@ -223,10 +223,12 @@ class ResendForm(FormScreen):
     def on_mount(self) -> None:
         self.styles.layout = "horizontal"
         self._fit_to_terminal()
-        self.call_after_refresh(self._focus_first, ("value",))
         self.set_interval(_PREVIEW_INTERVAL_S, self._update_from_values)
         if self._draft.original.key is not None:
             self.run_worker(self._poll_newer_records(), group="newer", exit_on_error=False)
+
+    def _first_field(self) -> str:
+        return "value"
 
     def on_resize(self) -> None:
         self._fit_to_terminal()

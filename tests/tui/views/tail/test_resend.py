@@ -82,6 +82,21 @@ async def test_resend_from_the_record_page_uses_the_displayed_record(
         assert not sent
 
 
+async def test_value_has_the_focus_whenever_the_resend_form_is_drawn(
+    tails: Tails, sent: list[NewRecord | None], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Otherwise a key that is typed at once would replace the topic."""
+    focused = []
+
+    async with tail_of(tails) as ui:
+        await publish_tail(ui, tails.last, [PAID])
+        monkeypatch.setattr(ui.app, "post_display_hook", lambda: focused.append(ui.app.focused))
+        await ui.press("P")
+        await ui.until(lambda: "This key has 3 newer records" in ui.text)
+        rows = ui.app.screen.query(form.CompactFieldRow)
+        assert [row.spec.key for row in rows if row.field in focused] == ["value"]
+
+
 async def test_resend_form_does_not_open_before_the_first_record_is_read(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await ui.press("P")
