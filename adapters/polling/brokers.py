@@ -37,6 +37,7 @@ from ktui.adapters.common.errors import (
     AdapterError,
     ClusterMismatchError,
     ConnectError,
+    ConnectStep,
     FailureKind,
     NoResponseError,
     WrongClusterError,
@@ -163,6 +164,9 @@ class BrokersPoller(Poller):
 
     async def _recheck_silent(self) -> None:
         """Clear the brokers that respond again, so that they do not seem to outlast a failure of ktui's network."""
+        self.state.recovered_at = time.monotonic()
+        # The probes would otherwise wait for connection attempts that the outage has stranded.
+        self.state.pool.restart_overdue_attempts()
         silent = list(self.state.silent)
         responds = dict(zip(silent, await asyncio.gather(*map(self._is_responding, silent)), strict=True))
         self.state.silent = {each: at for each, at in self.state.silent.items() if not responds.get(each)}
@@ -366,8 +370,14 @@ class BrokersPoller(Poller):
         )
 
     async def _is_responding(self, broker_id: int) -> bool:
-        """Return whether a broker responds to a probe."""
-        return await self._probe(broker_id) is None
+        """Return whether a broker responds. A lost probe is sent again, unless that would repeat a hung login."""
+        error = await self._probe(broker_id)
+        is_handshake_lost = (
+            isinstance(error, ConnectError) and error.is_silent and error.step is not ConnectStep.SASL
+        )
+        if is_handshake_lost or isinstance(error, NoResponseError):
+            error = await self._probe(broker_id)
+        return error is None
 
     async def _probe_fenced(self, broker_id: int) -> AdapterError | None:
         """Probe a fenced broker. Back off while a proxy closes the connections, since it logs each one."""

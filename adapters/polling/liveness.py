@@ -125,9 +125,12 @@ class LivenessPoller(Poller):
     async def _probe(self, broker: int, timeout_s: float | None = None) -> None:
         since = self._failing_since.get(broker)
         sent_at = time.time()
+        last_recovery = self.state.recovered_at
         is_silent = await self._is_silent(broker, timeout_s or QUICK_TIMEOUT_S)
         if is_silent is None and broker in self.state.silent:
             return  # Only a response ends a silence.
+        if is_silent and self.state.recovered_at != last_recovery:
+            return  # The probe may have been lost in an outage of ktui's own network.
         if not is_silent:
             self._failing_since.pop(broker, None)
             self._report({other: at for other, at in self.state.silent.items() if other != broker})

@@ -89,6 +89,8 @@ class PollState:
     """Whether a majority of the voters responds while there is no leader, or None if ktui cannot tell."""
     silent: Mapping[int, float] = field(default_factory=dict)
     """The active brokers that do not respond, each with the time of its first failed request."""
+    recovered_at: float = -inf
+    """The monotonic time at which the cluster last became reachable again."""
     rests: bool = False
     """Whether to poll less often for what is neither visible nor changing. Only a console knows what is visible."""
     quorum_epoch: int = 0

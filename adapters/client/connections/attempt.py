@@ -29,19 +29,22 @@ class ConnectAttempt:
     def __init__(
         self, address: Address, network: NetworkMeter, connect: Callable[[], Awaitable[Connection]]
     ) -> None:
-        self._address = address
+        self.address = address
         self._network = network
         self._loop = asyncio.get_running_loop()
-        self._started_at = self._loop.time()
+        self.started_at = self._loop.time()
         self._waiters = 0
         self.timeout: ConnectError | None = None
-        self._progress = network.attempts[self] = DialProgress(waiting_since=self._started_at)
+        self._progress = network.attempts[self] = DialProgress(waiting_since=self.started_at)
+        self._has_restarted = False
+        self._is_restarting = False
+        """Whether one of the task's cancellations only interrupts the current handshake."""
         self._task = self._loop.create_task(self._run(connect), context=activity_context())
         self._task.add_done_callback(self._finish)
 
     @property
     def is_running(self) -> bool:
-        return not (self._task.done() or self._task.cancelling())
+        return not self._task.done() and self._task.cancelling() <= self._is_restarting
 
     @property
     def is_logging_in(self) -> bool:
@@ -53,12 +56,12 @@ class ConnectAttempt:
         network = self._network
         handshake_s = self._progress.handshake_s
         usual_s = max(network.setup_s, 2 * handshake_s) if handshake_s else network.handshake_s
-        return self._loop.time() - self._started_at < 2 * usual_s
+        return self._loop.time() - self.started_at < 2 * usual_s
 
     @property
     def is_stale(self) -> bool:
         """Whether a new attempt has a better chance than this one."""
-        return self._progress.step is ConnectStep.CONNECT and self._loop.time() - self._started_at > _REDIAL_S
+        return self._progress.step is ConnectStep.CONNECT and self._loop.time() - self.started_at > _REDIAL_S
 
     def deadline(self, earliest: float, timeout_s: float) -> float:
         """Return the time at which a caller stops waiting. A login is limited only by the attempt's own budget."""
@@ -66,7 +69,7 @@ class ConnectAttempt:
         if since is None:
             return self._loop.time() + RECHECK_S
         # The margin lets an attempt whose budget ends at the same time report its own, more specific error.
-        return max(earliest, since + timeout_s) + self._network.connect_allowance_s(self._address) + RECHECK_S
+        return max(earliest, since + timeout_s) + self._network.connect_allowance_s(self.address) + RECHECK_S
 
     async def wait(self, deadline: float, unless: asyncio.Future[None] | None = None) -> None:
         """Wait for the attempt or for `unless`. Raises the attempt's error, or ConnectError if the node is silent."""
@@ -78,20 +81,20 @@ class ConnectAttempt:
             async with sliding_timeout(lambda: self.deadline(deadline, timeout_s)):
                 await asyncio.wait({self._task, unless or self._task}, return_when=asyncio.FIRST_COMPLETED)
         except TimeoutError:
-            self._network.node(self._address).record_timeout(max(timeout_s, 0.0))
+            self._network.node(self.address).record_timeout(max(timeout_s, 0.0))
             self.timeout = self.timeout_error(timeout_s)
             raise self.timeout from None
         finally:
             self._waiters -= 1
         if self._task.cancelled():
-            raise NoResponseError(f"{self._address}: the connections were closed")
+            raise NoResponseError(f"{self.address}: the connections were closed")
         if self._task.done():
             self._task.result()
 
     def timeout_error(self, timeout_s: float) -> ConnectError:
         """Record and return the error for a caller that has waited this long. It names the unfinished step."""
-        error = self._progress.timeout_error(self._address, max(round(timeout_s, 1), RECHECK_S))
-        self._network.node(self._address).record_connect_error(error)
+        error = self._progress.timeout_error(self.address, max(round(timeout_s, 1), RECHECK_S))
+        self._network.node(self.address).record_connect_error(error)
         return error
 
     def cancel(self) -> None:
@@ -102,11 +105,43 @@ class ConnectAttempt:
         if not self._waiters and not self._progress.has_started_login:
             self.cancel()
 
+    def restart_if_overdue(self) -> None:
+        """Start over if the handshake is taking much longer than usual. The callers keep waiting.
+
+        This renews their timeouts, so it happens only once.
+        """
+        since = self._progress.waiting_since
+        is_in_handshake = self._progress.step is not ConnectStep.NAME and not self._progress.handshake_s
+        if since is None or not is_in_handshake or self._has_restarted or not self.is_running:
+            return
+        if self._loop.time() - since >= max(2 * self._network.handshake_s, MIN_ATTEMPT_S):
+            self._has_restarted = self._is_restarting = True
+            self._task.cancel()  # At once, because authentication may begin in the loop's next iteration.
+
     async def _run(self, connect: Callable[[], Awaitable[Connection]]) -> None:
         CURRENT_DIAL.set(self._progress)
-        connection = await connect()
-        self._network.record_connection(connection, self._progress, self._loop.time() - self._started_at)
-        log.debug("connected to %s", self._address)
+        while (connection := await self._connect_unless_restarted(connect)) is None:
+            self.started_at = self._loop.time()
+            self._progress.step = ConnectStep.NAME
+            self.timeout = None
+        self._network.record_connection(connection, self._progress, self._loop.time() - self.started_at)
+        log.debug("connected to %s", self.address)
+        # An earlier attempt that is still waiting has probably lost its packets.
+        for other in self._network.attempts:
+            if other.address == self.address and other.started_at < self.started_at:
+                other.restart_if_overdue()
+
+    async def _connect_unless_restarted(
+        self, connect: Callable[[], Awaitable[Connection]]
+    ) -> Connection | None:
+        try:
+            return await connect()
+        except asyncio.CancelledError:
+            if self._is_restarting and not self._task.uncancel():
+                return None
+            raise
+        finally:
+            self._is_restarting = False
 
     def _finish(self, task: asyncio.Task[None]) -> None:
         del self._network.attempts[self]
@@ -115,8 +150,8 @@ class ConnectAttempt:
 
     def _log_change(self, error: BaseException | None) -> None:
         """Log only an outcome that differs from the last one, so that retries do not rotate an outage's start away."""
-        node = self._network.node(self._address)
+        node = self._network.node(self.address)
         cause = (error.step, error.kind) if isinstance(error, ConnectError) else error and type(error)
         if cause != node.logged_failure:
             node.logged_failure = cause
-            log.info("%s", error or f"{self._address} is reachable again")
+            log.info("%s", error or f"{self.address} is reachable again")

@@ -7,12 +7,15 @@ import time
 from collections import defaultdict, deque
 from collections.abc import Callable, Collection
 from math import inf
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.dial import DialProgress
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep
+
+if TYPE_CHECKING:
+    from ktui.adapters.client.connections.attempt import ConnectAttempt
 
 _SAMPLES: Final = 16
 _ROUND_TRIPS_ALLOWED: Final = 4
@@ -85,7 +88,7 @@ class NetworkMeter:
     """The measurements of all nodes of a cluster. Sibling pools share one instance."""
 
     def __init__(self) -> None:
-        self.attempts: dict[object, DialProgress] = {}
+        self.attempts: dict[ConnectAttempt, DialProgress] = {}
         """The progress of each running connection attempt."""
         self._nodes: defaultdict[Address, NodeMeter] = defaultdict(NodeMeter)
         self._handshakes: deque[float] = deque(maxlen=_SAMPLES)

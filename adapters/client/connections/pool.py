@@ -332,6 +332,11 @@ class BrokerPool:
         elif (address := self.address_of(node)) is not None and address in self._endpoints:
             self._endpoints[address].back_off.reset()
 
+    def restart_overdue_attempts(self) -> None:
+        """Restart the connection attempts of this pool and its siblings that a network outage may have stranded."""
+        for attempt in self.network.attempts:
+            attempt.restart_if_overdue()
+
     def renew_connections(self, broker: int, *, opened_before: float) -> None:
         """Have every lane of this pool and its siblings replace an older connection to a broker at its next use.
 

@@ -60,6 +60,9 @@ class NowherePool(StubPool):
     def renew_connections(self, broker: int, *, opened_before: float) -> None:
         """Do nothing, since there are no connections."""
 
+    def restart_overdue_attempts(self) -> None:
+        """Do nothing, since there are no connections."""
+
     def learn(self, brokers: Mapping[int, Address]) -> None:
         self.learned = brokers
 

@@ -62,6 +62,29 @@ async def test_broker_poll_does_not_authenticate_again_after_recovering_from_a_f
         assert cluster.nodes[0].keys().count(AUTHENTICATE) == 1
 
 
+async def test_broker_is_not_blamed_for_a_connection_attempt_from_a_network_outage(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    cluster = Cluster("old", brokers=2)
+    async with cluster.reached_by(login("old")):
+        poller, _ = await connected_poller(cluster, monkeypatch)
+        chosen = cluster.pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S).address
+        number, node = next(each for each in enumerate(cluster.nodes) if each[1].address != chosen)
+        node.is_hung = True
+        node.received.clear()
+        # The attempt outlives this caller, and keeps the caller's timeout.
+        patient_link = cluster.pool.link(number, Lane.READ, timeout_s=PATIENCE_S, is_urgent=True)
+        with pytest.raises(TimeoutError):
+            await asyncio.wait_for(send_raw_request(patient_link), 1)
+        poller.on_failure(NoResponseError("silent"))
+        poller.state.silent = {number: 100.0}
+        node.is_hung = False
+        monkeypatch.setattr(brokers, "api_versions", send_raw_request)
+        await poller.poll()
+        assert not poller.state.silent
+        assert node.keys().count(AUTHENTICATE) == 1
+
+
 @pytest.mark.parametrize("count", [1, 3])
 async def test_hung_authentication_is_not_reported_as_a_cluster_outage(
     monkeypatch: pytest.MonkeyPatch, count: int

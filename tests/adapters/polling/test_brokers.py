@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import asyncio
 import time
+from math import inf
 from typing import Any
 from unittest.mock import AsyncMock
 
@@ -208,10 +209,40 @@ async def test_only_brokers_that_respond_are_cleared_once_a_total_network_outage
     with pytest.raises(NoResponseError) as caught:
         await poller.poll()
     poller.on_failure(caught.value)
-    poll_state.silent = {1: 100.0, 2: 100.0}
-    monkeypatch.setattr(module, "api_versions", AsyncMock(side_effect=[None, NoResponseError("hung")]))
+    poll_state.silent = {1: 100.0, 2: 100.0, 3: 100.0}
+    failures_left = {1: 1, 2: inf, 3: 0}
+
+    async def respond(link: UnconnectedLink) -> None:
+        if failures_left[link.node]:
+            failures_left[link.node] -= 1
+            raise NoResponseError("silent")
+
+    monkeypatch.setattr(module, "api_versions", respond)
     await poller.poll()
     assert poll_state.silent == {2: 100.0}
+    assert poll_state.recovered_at > -inf
+
+
+@pytest.mark.parametrize(
+    ("step", "kind", "probes"),
+    [
+        (ConnectStep.TLS, FailureKind.TIMEOUT, 2),
+        (ConnectStep.CONNECT, FailureKind.REFUSED, 1),
+        (ConnectStep.PROTOCOL, FailureKind.CLOSED, 1),
+        (ConnectStep.SASL, FailureKind.LOGIN_TIMEOUT, 1),
+    ],
+)
+async def test_broker_is_probed_again_after_an_outage_only_if_the_first_probe_was_lost(
+    monkeypatch: pytest.MonkeyPatch, step: ConnectStep, kind: FailureKind, probes: int
+) -> None:
+    Silent(monkeypatch, None)
+    probe = AsyncMock(side_effect=ConnectError("host2:9092", step, "failed", kind))
+    monkeypatch.setattr(module, "api_versions", probe)
+    poller = BrokersPoller(state()[0], lambda were_known: None)
+    poller.on_failure(NoResponseError("silent"))
+    poller.state.silent = {2: 100.0}
+    await poller.poll()
+    assert (probe.await_count, poller.state.silent) == (probes, {2: 100.0})
 
 
 async def test_broker_poller_notifies_other_pollers_once_when_it_recovers_from_a_connection_failure(

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, NoResponseError
@@ -68,3 +70,19 @@ async def test_inconclusive_probe_does_not_end_a_silence(monkeypatch) -> None:
     brokers.state.silent = {2: 100.0}
     await brokers.poller.poll()
     assert (brokers.probed, brokers.state.silent) == ([2], {2: 100.0})
+
+
+async def test_probe_that_was_lost_in_a_network_outage_is_repeated_before_the_broker_is_blamed(
+    monkeypatch,
+) -> None:
+    async def time_out_after_the_recovery(_: UnconnectedLink) -> None:
+        brokers.state.recovered_at = time.monotonic()
+        raise TIMEOUT
+
+    brokers = Brokers(monkeypatch, TIMEOUT, 2)
+    with monkeypatch.context() as outage:
+        outage.setattr(liveness, "ping", time_out_after_the_recovery)
+        await brokers.poller.poll()
+    assert not brokers.state.silent
+    await brokers.poller.poll()
+    assert brokers.state.silent.keys() == {2}
