@@ -8,27 +8,14 @@ from typing import Final, NamedTuple
 
 from packaging.version import Version
 
-from tests.support.compare.differences import ABSENT, Difference, differences
+from tests.support.compare.differences import Difference, differences
 from tests.support.compare.pair import Result
 
-LAST_RELEASE: Final = "291bb73d"
+LAST_RELEASE: Final = "12237d2f"
 
 
 def _same_type(old: object, new: object) -> bool:
     return type(old) is type(new) or {type(old), type(new)} == {int, float}
-
-
-def _added(old: object, new: object) -> bool:
-    return old is ABSENT
-
-
-def _is_extended(old: object, new: object) -> bool:
-    return str(new).startswith(str(old))
-
-
-def _is_replaced_note(old: object, new: object) -> bool:
-    notes = ("retention.ms: Records older than", "This is the first ACL on", "No ACLs will remain on")
-    return new is ABSENT and str(old).startswith(notes)
 
 
 def _same_but_numbers(old: object, new: object) -> bool:
@@ -77,33 +64,6 @@ EXPECTED: Final = (
     Expected(
         "topic keys", "keys.(key|key_base64|partitions?)", "Equally frequent keys appear as they were fetched"
     ),
-    Expected("broker safe-to-stop", "unavoidable", "A new field", _added, until="0.7.0"),
-    Expected("", "plan.(harms|confirm)", "New fields", _added, until="0.7.0"),
-    Expected("tail", "decoded.(key|value)_digest", "New fields", _added, until="0.7.0"),
-    Expected("tail", "code", "An incomplete result exits 2", lambda *codes: codes == (0, 2), until="0.7.0"),
-    Expected(
-        "topic review|upgrade features",
-        "code|complete",
-        "The result is incomplete",
-        lambda *values: values in ((0, 2), (True, False)),
-        until="0.7.0",
-        needs_outage=True,
-    ),
-    Expected("dlq send-back", "harms|superseded", "New fields", _added, until="0.7.0"),
-    Expected(
-        "config set|acl",
-        "warnings",
-        "Measured harms have replaced these notes",
-        _is_replaced_note,
-        until="0.7.0",
-    ),
-    Expected(
-        "config delete", "warnings", "A broker that is down may have a risky default", _added, until="0.7.0"
-    ),
-    Expected(
-        "schema delete", "warnings|parameters.config", "The erased config is kept", _added, until="0.7.0"
-    ),
-    Expected("schema delete", "undo", "The erased config is kept", _is_extended, until="0.7.0"),
 )
 
 
