@@ -132,6 +132,7 @@ class BrokersPoller(Poller):
     async def poll(self) -> None:
         """Fetch and report the broker list, then probe the fenced brokers and those that may be dead."""
         self._polled_at = time.monotonic()
+        follows_failure = self._last_request_failed
         try:
             response = await self._describe_cluster()
         except ClusterMismatchError:
@@ -143,6 +144,10 @@ class BrokersPoller(Poller):
         was_unreachable = self.last_error is not None
         known = self.state.brokers
         if was_unreachable:
+            self.state.recovered_at = time.monotonic()
+        if (
+            was_unreachable or follows_failure
+        ):  # Another lane may have recovered first, and hidden the outage.
             await self._recheck_silent()
         self.last_error = None
         self.state.clear_faults_except(self.what, ())
@@ -164,7 +169,6 @@ class BrokersPoller(Poller):
 
     async def _recheck_silent(self) -> None:
         """Clear the brokers that respond again, so that they do not seem to outlast a failure of ktui's network."""
-        self.state.recovered_at = time.monotonic()
         # The probes would otherwise wait for connection attempts that the outage has stranded.
         self.state.pool.restart_overdue_attempts()
         silent = list(self.state.silent)

@@ -223,6 +223,19 @@ async def test_only_brokers_that_respond_are_cleared_once_a_total_network_outage
     assert poll_state.recovered_at > -inf
 
 
+async def test_silent_brokers_are_checked_again_after_a_failed_poll_that_was_not_reported_as_an_outage(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    Silent(monkeypatch, 3)
+    monkeypatch.setattr(module, "api_versions", AsyncMock())
+    poller = BrokersPoller(state()[0], lambda were_known: None)
+    with pytest.raises(NoResponseError):
+        await poller.poll()
+    poller.state.silent = {2: 100.0}
+    await poller.poll()
+    assert not poller.state.silent
+
+
 @pytest.mark.parametrize(
     ("step", "kind", "probes"),
     [
