@@ -545,8 +545,11 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     async def run_action(self, *args: Any, **kwargs: Any) -> bool:
         """Run the action of a binding, and note that its key was handled."""
-        if was_handled := await super().run_action(*args, **kwargs):
-            self._unhandled_key = None
+        key = self._unhandled_key
+        # An action that opens a dialog can trigger the pending explanation before it returns.
+        self._unhandled_key = None
+        if not (was_handled := await super().run_action(*args, **kwargs)):
+            self._unhandled_key = key
         return was_handled
 
     def _explain_unhandled_key(self) -> None:

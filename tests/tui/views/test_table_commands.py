@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import csv
 import json
 import stat
@@ -140,6 +141,21 @@ async def test_valid_shortcuts_and_filter_text_trigger_no_unbound_key_warning() 
             "3", "j", "k", "G", "g", "space", "u", "s", "slash", "tilde", "escape", "question_mark", "q"
         )
         assert not ui.app._notifications
+
+
+async def test_key_that_opens_a_form_at_once_triggers_no_unbound_key_warning() -> None:
+    async with console(small(), first_screen="topics") as ui:
+        # Outside tests, Textual starts tasks eagerly, so the form opens before the key's action has returned.
+        loop = asyncio.get_running_loop()
+        factory = loop.get_task_factory()
+        loop.set_task_factory(asyncio.eager_task_factory)
+        try:
+            await ui.press("P")
+        finally:
+            loop.set_task_factory(factory)
+        await ui.until(lambda: "Produce a record" in ui.text)
+        assert not ui.app._notifications
+        await ui.press("escape")
 
 
 async def test_key_bound_to_two_commands_runs_whichever_is_available_on_the_current_screen() -> None:
