@@ -132,7 +132,8 @@ class BrokersPoller(Poller):
     async def poll(self) -> None:
         """Fetch and report the broker list, then probe the fenced brokers and those that may be dead."""
         self._polled_at = time.monotonic()
-        follows_failure = self._last_request_failed
+        # Another lane may have recovered first, so that no outage was reported.
+        may_follow_outage = self._last_request_failed and self.state.scope.follows_changes
         try:
             response = await self._describe_cluster()
         except ClusterMismatchError:
@@ -145,9 +146,7 @@ class BrokersPoller(Poller):
         known = self.state.brokers
         if was_unreachable:
             self.state.recovered_at = time.monotonic()
-        if (
-            was_unreachable or follows_failure
-        ):  # Another lane may have recovered first, and hidden the outage.
+        if was_unreachable or may_follow_outage:
             await self._recheck_silent()
         self.last_error = None
         self.state.clear_faults_except(self.what, ())
@@ -374,7 +373,7 @@ class BrokersPoller(Poller):
         )
 
     async def _is_responding(self, broker_id: int) -> bool:
-        """Return whether a broker responds. A lost probe is sent again, unless that would repeat a hung login."""
+        """Return whether a broker responds. Retry once after a timeout, unless authentication timed out."""
         error = await self._probe(broker_id)
         is_handshake_lost = (
             isinstance(error, ConnectError) and error.is_silent and error.step is not ConnectStep.SASL

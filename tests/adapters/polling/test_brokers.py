@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import asyncio
 import time
+from dataclasses import replace
 from math import inf
 from typing import Any
 from unittest.mock import AsyncMock
@@ -21,6 +22,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.polling import brokers as module
 from ktui.adapters.polling.brokers import BrokersPoller
+from ktui.adapters.polling.scope import LIVE
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 from tests.support.patience import PATIENCE_S
 
@@ -223,17 +225,20 @@ async def test_only_brokers_that_respond_are_cleared_once_a_total_network_outage
     assert poll_state.recovered_at > -inf
 
 
+@pytest.mark.parametrize("is_live", [True, False])
 async def test_silent_brokers_are_checked_again_after_a_failed_poll_that_was_not_reported_as_an_outage(
-    monkeypatch: pytest.MonkeyPatch,
+    monkeypatch: pytest.MonkeyPatch, is_live: bool
 ) -> None:
+    """A one-shot command skips this, because it would renew the timeouts of requests to a hung broker."""
     Silent(monkeypatch, 3)
     monkeypatch.setattr(module, "api_versions", AsyncMock())
     poller = BrokersPoller(state()[0], lambda were_known: None)
+    poller.state.scope = replace(LIVE, follows_changes=is_live)
     with pytest.raises(NoResponseError):
         await poller.poll()
     poller.state.silent = {2: 100.0}
     await poller.poll()
-    assert not poller.state.silent
+    assert (2 not in poller.state.silent) is is_live
 
 
 @pytest.mark.parametrize(
