@@ -7,15 +7,12 @@ import time
 from collections import defaultdict, deque
 from collections.abc import Callable, Collection
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final, Protocol
 
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.dial import DialProgress
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep
-
-if TYPE_CHECKING:
-    from ktui.adapters.client.connections.attempt import ConnectAttempt
 
 _SAMPLES: Final = 16
 _ROUND_TRIPS_ALLOWED: Final = 4
@@ -23,6 +20,15 @@ _ROUND_TRIPS_ALLOWED: Final = 4
 _MAX_ROUND_TRIP_S: Final = 2.0
 _MAX_HANDSHAKE_S: Final = 5.0
 """A longer sample comes from a stall or a password prompt, and must not delay the detection of failures."""
+
+
+class RunningAttempt(Protocol):
+    """A connection attempt, as other attempts and the pool see it."""
+
+    address: Address
+    started_at: float
+
+    def restart_if_overdue(self) -> None: ...
 
 
 class NodeMeter:
@@ -88,7 +94,7 @@ class NetworkMeter:
     """The measurements of all nodes of a cluster. Sibling pools share one instance."""
 
     def __init__(self) -> None:
-        self.attempts: dict[ConnectAttempt, DialProgress] = {}
+        self.attempts: dict[RunningAttempt, DialProgress] = {}
         """The progress of each running connection attempt."""
         self._nodes: defaultdict[Address, NodeMeter] = defaultdict(NodeMeter)
         self._handshakes: deque[float] = deque(maxlen=_SAMPLES)
