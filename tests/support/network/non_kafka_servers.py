@@ -13,6 +13,8 @@ from pathlib import Path
 from types import TracebackType
 from typing import Final, Self
 
+from tests.support.patience import PATIENCE_S
+
 CERTIFICATE: Final = Path(__file__).parents[1] / "certificates" / "server.pem"
 FIRST_BYTES: Final = 256
 
@@ -28,7 +30,8 @@ class LocalServer:
         self._held: list[socket.socket] = []
         self.connected_at: list[float] = []
         """`time.monotonic()` of every connection."""
-        threading.Thread(target=self._accept, name="stranger", daemon=True).start()
+        self._accepting = threading.Thread(target=self._accept, name="stranger", daemon=True)
+        self._accepting.start()
 
     @property
     def address(self) -> str:
@@ -41,10 +44,10 @@ class LocalServer:
     def __exit__(
         self, _kind: type[BaseException] | None, _error: BaseException | None, _trace: TracebackType | None
     ) -> None:
-        with contextlib.suppress(OSError):
-            self._listening.shutdown(socket.SHUT_RDWR)
-        for connection in (self._listening, *self._held):
-            connection.close()
+        _disconnect(self._listening)
+        self._accepting.join(PATIENCE_S)  # It may be about to hold one more connection.
+        for connection in self._held:
+            _disconnect(connection)
 
     def _accept(self) -> None:
         with contextlib.suppress(OSError):
@@ -57,6 +60,13 @@ class LocalServer:
     def _serve(self, connection: socket.socket) -> None:
         with contextlib.suppress(OSError):
             self._treat(connection)
+
+
+def _disconnect(connection: socket.socket) -> None:
+    """Shut a socket down and close it. Closing alone leaves it open while another thread reads from it."""
+    with contextlib.suppress(OSError):
+        connection.shutdown(socket.SHUT_RDWR)
+    connection.close()
 
 
 def black_hole() -> LocalServer:

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
-import socket
 import time
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -89,9 +87,6 @@ def test_cluster_list_keeps_the_last_known_brokers_of_a_cluster_that_stops_respo
     with Foreign() as server:
         known = make_known_clusters(profile("a", server.address))
         wait_for_summary(known, "a", lambda glance: glance.is_responding)
-        for connection in server._stranger._held:
-            with suppress(OSError):
-                connection.shutdown(socket.SHUT_RDWR)
     known.by_name["a"].refresh(with_login=False)
     gone = wait_for_summary(
         known, "a", lambda glance: len(glance.day.periods) > 1 and glance.health is ClusterHealth.SILENT
