@@ -132,7 +132,8 @@ class BrokersPoller(Poller):
     async def poll(self) -> None:
         """Fetch and report the broker list, then probe the fenced brokers and those that may be dead."""
         self._polled_at = time.monotonic()
-        # Another lane may have recovered first, so that no outage was reported.
+        # An outage goes unreported if another lane recovers first. A single read skips the recheck, which can
+        # extend the timeout of a request to a hung broker.
         may_follow_outage = self._last_request_failed and self.state.scope.follows_changes
         try:
             response = await self._describe_cluster()

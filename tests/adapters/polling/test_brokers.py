@@ -225,20 +225,19 @@ async def test_only_brokers_that_respond_are_cleared_once_a_total_network_outage
     assert poll_state.recovered_at > -inf
 
 
-@pytest.mark.parametrize("is_live", [True, False])
-async def test_silent_brokers_are_checked_again_after_a_failed_poll_that_was_not_reported_as_an_outage(
-    monkeypatch: pytest.MonkeyPatch, is_live: bool
+@pytest.mark.parametrize("follows_changes", [True, False])
+async def test_silent_brokers_are_rechecked_after_an_unreported_outage_only_if_the_scope_follows_changes(
+    monkeypatch: pytest.MonkeyPatch, follows_changes: bool
 ) -> None:
-    """A one-shot command skips this, because it would renew the timeouts of requests to a hung broker."""
     Silent(monkeypatch, 3)
     monkeypatch.setattr(module, "api_versions", AsyncMock())
     poller = BrokersPoller(state()[0], lambda were_known: None)
-    poller.state.scope = replace(LIVE, follows_changes=is_live)
+    poller.state.scope = replace(LIVE, follows_changes=follows_changes)
     with pytest.raises(NoResponseError):
         await poller.poll()
     poller.state.silent = {2: 100.0}
     await poller.poll()
-    assert (2 not in poller.state.silent) is is_live
+    assert (2 not in poller.state.silent) is follows_changes
 
 
 @pytest.mark.parametrize(
