@@ -9,6 +9,8 @@ import threading
 from types import TracebackType
 from typing import Final, Self
 
+from tests.support.network.non_kafka_servers import disconnect
+
 HOST: Final = "127.0.0.1"
 DRY_RUNS: Final = frozenset({19, 37, 44})
 """CreateTopics, CreatePartitions and IncrementalAlterConfigs, whose flexible versions end with `validate_only`."""
@@ -39,7 +41,7 @@ class CuttingProxy:
     def __exit__(
         self, _kind: type[BaseException] | None, _error: BaseException | None, _trace: TracebackType | None
     ) -> None:
-        self._listener.close()
+        disconnect(self._listener)
         self._hang_up()
 
     def cut(self, api_key: int, *, is_done: bool = True, stays_dark: bool = False) -> None:

@@ -44,10 +44,10 @@ class LocalServer:
     def __exit__(
         self, _kind: type[BaseException] | None, _error: BaseException | None, _trace: TracebackType | None
     ) -> None:
-        _disconnect(self._listening)
-        self._accepting.join(PATIENCE_S)  # It may be about to hold one more connection.
+        disconnect(self._listening)
+        self._accepting.join(PATIENCE_S)  # The thread may have just accepted another connection.
         for connection in self._held:
-            _disconnect(connection)
+            disconnect(connection)
 
     def _accept(self) -> None:
         with contextlib.suppress(OSError):
@@ -62,7 +62,7 @@ class LocalServer:
             self._treat(connection)
 
 
-def _disconnect(connection: socket.socket) -> None:
+def disconnect(connection: socket.socket) -> None:
     """Shut a socket down and close it. Closing alone leaves it open while another thread reads from it."""
     with contextlib.suppress(OSError):
         connection.shutdown(socket.SHUT_RDWR)

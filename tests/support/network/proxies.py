@@ -6,6 +6,7 @@ import base64
 import socket
 import sys
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -21,6 +22,14 @@ _SOCKS_OF: Final[dict[type[OSError], int]] = {ConnectionRefusedError: 5, socket.
 def resolve_proxied_host(host: str) -> str:
     """Return the local address that a host behind the proxy resolves to."""
     return "127.0.0.1" if host.endswith(".invalid") else host
+
+
+def _receive(client: socket.socket, size: int) -> bytes:
+    """Return exactly this many bytes. Raises ConnectionError if the connection ends first."""
+    data = client.recv(size, socket.MSG_WAITALL) if size else b""
+    if len(data) < size:
+        raise ConnectionError("the client has left")
+    return data
 
 
 class _Proxy(LocalServer):
@@ -57,26 +66,26 @@ class Socks(_Proxy):
         super().__init__(self._greet, port=port, wants_login=wants_login)
 
     def _greet(self, client: socket.socket) -> socket.socket | None:
-        stream = client.makefile("rb")
-        methods = stream.read(stream.read(2)[1])
+        read = partial(_receive, client)
+        methods = read(read(2)[1])
         method = 2 if self.wants_login else 0
         client.sendall(bytes([5, method if method in methods else 255]))
         if self.wants_login and method in methods:
-            user = stream.read(stream.read(2)[1]).decode()
-            is_right = (user, stream.read(stream.read(1)[0]).decode()) == (USER, PASSWORD)
+            user = read(read(2)[1]).decode()
+            is_right = (user, read(read(1)[0]).decode()) == (USER, PASSWORD)
             self.refused += not is_right
             client.sendall(bytes([1, not is_right]))
             if not is_right:
                 return None
         if method not in methods:
             return None
-        kind = stream.read(4)[3]
+        kind = read(4)[3]
         if kind == 3:
-            host = stream.read(stream.read(1)[0]).decode()
+            host = read(read(1)[0]).decode()
         else:
             family, size = (socket.AF_INET, 4) if kind == 1 else (socket.AF_INET6, 16)
-            host = socket.inet_ntop(family, stream.read(size))
-        port = int.from_bytes(stream.read(2), "big")
+            host = socket.inet_ntop(family, read(size))
+        port = int.from_bytes(read(2), "big")
         try:
             server = self._reach(host, port)
         except OSError as error:
@@ -95,7 +104,7 @@ class HttpConnect(_Proxy):
     def _greet(self, client: socket.socket) -> socket.socket | None:
         head = b""
         while not head.endswith(b"\r\n\r\n"):
-            head += client.recv(1)
+            head += _receive(client, 1)
         request, *lines = head.decode().splitlines()
         pair = base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
         if self.wants_login and f"Proxy-Authorization: Basic {pair}" not in lines:
