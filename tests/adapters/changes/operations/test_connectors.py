@@ -24,6 +24,7 @@ from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.changes.pauses import record_pauses
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.patience import PATIENCE_S
 
 Make = Callable[[Callable[[ConnectWorker, str], ConnectorChange]], Awaitable[ChangeOutcome]]
 KINDS = [RestartConnector, PauseConnector, ResumeConnector, StopConnector, DeleteConnector]
@@ -43,7 +44,7 @@ def apply_change(stub: StubWorker, tmp_path: Path) -> Make:
     operator = ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
 
     async def change(kind: Callable[[ConnectWorker, str], ConnectorChange]) -> ChangeOutcome:
-        worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=0.3)
+        worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=PATIENCE_S)
         plan = await operator.plan(kind(worker, "to-s3"))
         return await operator.apply(plan, typed=plan.confirmation.expected)
 
