@@ -23,6 +23,7 @@ from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
 from ktui.adapters.connectors.poller import ConnectorPollerGroup, WorkerGrouping, merge_connector_snapshots
 from ktui.adapters.connectors.problems import are_connectors_known
 from tests.adapters.connectors.stub_worker import StubWorker
+from tests.support.patience import PATIENCE_S, SHORT_TIMEOUT_S
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 
@@ -158,11 +159,11 @@ async def test_polling_of_other_connect_clusters_continues_while_one_worker_hang
 ) -> None:
     two[0].goes_on.clear()
     views: asyncio.Queue[ConnectorsSnapshot] = asyncio.Queue()
-    watches = ConnectorPollerGroup(create_workers(target(*two, timeout_s=0.5)), views.put_nowait)
+    watches = ConnectorPollerGroup(create_workers(target(*two, timeout_s=SHORT_TIMEOUT_S)), views.put_nowait)
     watching = asyncio.create_task(watches.run())
     seen: list[ConnectorsSnapshot] = []
     while not seen or seen[-1].reason is None:
-        seen.append(await asyncio.wait_for(views.get(), 10))
+        seen.append(await asyncio.wait_for(views.get(), PATIENCE_S))
     watching.cancel()
     assert [each.name for each in seen[-2].connectors or ()] == ["b", "both"]
     assert seen[-1].connectors == seen[-2].connectors

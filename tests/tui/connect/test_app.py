@@ -207,7 +207,8 @@ async def test_the_address_field_accepts_a_properties_file_path(tmp_path: Path) 
 async def test_connect_form_reports_a_server_that_is_not_kafka(
     tmp_path: Path, server: Callable[[], LocalServer], message: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(form, "DETECTION_TIMEOUT_S", 0.3)
+    if server is black_hole:
+        monkeypatch.setattr(form, "DETECTION_TIMEOUT_S", 0.3)
     app = make_connect_app(tmp_path)
     with server() as stranger:
         async with app.run_test(size=(80, 24)) as pilot:

@@ -17,6 +17,7 @@ from ktui.adapters.common.errors import RequestError, UnknownOutcomeError
 from ktui.adapters.schemas.subjects import SubjectRegistry
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.patience import SHORT_TIMEOUT_S
 
 OLD = {"type": "record", "name": "Order", "fields": []}
 NEW = {**OLD, "fields": [{"name": "shop", "type": "string"}]}
@@ -41,7 +42,8 @@ def operator(tmp_path: Path) -> ChangeExecutor:
 
 
 def change(stub: StubRegistry, subject: str = "orders-value") -> RegisterSchema:
-    return RegisterSchema(SubjectRegistry(stub.url, 0.3), subject, "order.avsc", json.dumps(NEW), "AVRO")
+    registry = SubjectRegistry(stub.url, SHORT_TIMEOUT_S)
+    return RegisterSchema(registry, subject, "order.avsc", json.dumps(NEW), "AVRO")
 
 
 async def test_registering_a_schema_under_an_existing_subject_reports_the_new_version_number(

@@ -15,6 +15,7 @@ from ktui.adapters.groups.model import GroupDetail, GroupPartition
 from ktui.tui.cli.connectors.reading import lag_texts
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.network.non_kafka_servers import closed_port
+from tests.support.patience import SHORT_TIMEOUT_S
 from tests.support.programs.commands import run_command
 
 
@@ -99,7 +100,7 @@ def test_connector_list_reads_the_connect_worker_url_from_the_profile(
     (tmp_path / "ktui").mkdir()
     config = tmp_path / "ktui" / "config.toml"
     config.write_text(f'[profiles.a]\nbootstrap_servers = "{closed_port()}"\nkafka_connect = "{stub.url}"\n')
-    done = ktui("connector", "list", "-p", "a", "--timeout", "0.5", home=tmp_path)
+    done = ktui("connector", "list", "-p", "a", "--timeout", str(SHORT_TIMEOUT_S), home=tmp_path)
     assert done.returncode == 0
     assert len(done.stdout.splitlines()) == 3
     assert "the lag is unknown" in done.stderr
@@ -125,7 +126,9 @@ def test_connector_list_merges_several_connect_clusters(stub: StubWorker, tmp_pa
         profile = f'[profiles.a]\nzookeeper = "{closed_port()}"\nkafka_connect = ["{stub.url}", "{login}"]\n'
         (tmp_path / "ktui" / "config.toml").write_text(profile)
         (tmp_path / "ktui" / "config.toml").chmod(0o600)
-        found = ktui("connector", "describe", "there", "-p", "a", "--timeout", "1", home=tmp_path)
+        found = ktui(
+            "connector", "describe", "there", "-p", "a", "--timeout", str(SHORT_TIMEOUT_S), home=tmp_path
+        )
         assert found.stdout.splitlines()[0] == "there"
         named = ktui("connector", "describe", "there", "-p", "a", "--kafka-connect", other.url, home=tmp_path)
         assert named.stdout.splitlines()[0] == "there"

@@ -22,6 +22,7 @@ from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 from tests.adapters.connectors.stub_worker import WORKER, StubWorker
 from tests.support.clusters.responding_link import RespondingLink
+from tests.support.patience import PATIENCE_S
 from tests.tui.builders import NOW, small, without_broker_2
 
 
@@ -62,8 +63,9 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: RespondingLink) -> dict[str,
     return current
 
 
-async def status(url: str | None, *, as_json: bool = False) -> int:
-    target = ConnectionConfig(connect=() if url is None else parse_web_addresses((url,), ""), timeout_s=0.5)
+async def status(url: str | None, *, as_json: bool = False, timeout_s: float = PATIENCE_S) -> int:
+    connect = () if url is None else parse_web_addresses((url,), "")
+    target = ConnectionConfig(connect=connect, timeout_s=timeout_s)
     return await _run_status(target, as_json=as_json, limit=None, watch_s=None)
 
 
@@ -103,12 +105,12 @@ async def test_status_still_shows_the_brokers_if_the_connect_worker_hangs(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:
     stub.goes_on.clear()
-    assert await status(stub.url) == 2
+    assert await status(stub.url, timeout_s=0.5) == 2
     out = capsys.readouterr().out
     assert "Brokers" in out
     assert "Connectors  unknown: " in out
     shown["snapshot"] = without_broker_2(small())
-    assert await status(stub.url) == 1
+    assert await status(stub.url, timeout_s=0.5) == 1
 
 
 async def test_status_has_no_connectors_section_if_no_connect_worker_is_configured(
@@ -138,7 +140,7 @@ async def test_status_looks_up_the_start_time_of_each_connector_failure_only_onc
             choice=KnownBrokers().choice,
         )
     )
-    target = ConnectionConfig(connect=parse_web_addresses((stub.url,), ""), timeout_s=0.5)
+    target = ConnectionConfig(connect=parse_web_addresses((stub.url,), ""), timeout_s=PATIENCE_S)
     dated = {}
     stub.put("to-s3", "FAILED")
     for others in ((), (), ("to-gcs",)):
@@ -157,7 +159,9 @@ async def test_status_distinguishes_connectors_with_the_same_name_by_their_worke
         for worker in (stub, other):
             worker.put("to-s3", "FAILED")
         other.put("more", "RUNNING")
-        target = ConnectionConfig(connect=parse_web_addresses((stub.url, other.url), ""), timeout_s=0.5)
+        target = ConnectionConfig(
+            connect=parse_web_addresses((stub.url, other.url), ""), timeout_s=PATIENCE_S
+        )
         assert await _run_status(target, as_json=False, limit=None, watch_s=None) == 1
     out = capsys.readouterr().out
     assert all(f"  to-s3 at {worker.url}: task 0 failed" in out for worker in (stub, other))
