@@ -12,6 +12,8 @@ from types import TracebackType
 from typing import Any, Final, Self
 from urllib.parse import unquote, urlsplit
 
+from tests.support.patience import PROCESS_PATIENCE_S
+
 WORKER: Final = "10.0.0.7:8083"
 KIND: Final = "org.example.S3Sink"
 TRACE: Final = (
@@ -129,7 +131,7 @@ class StubWorker:
         sent = json.loads(request.rfile.read(int(request.headers.get("Content-Length", 0))) or "null")
         if sent is not None:
             self.sent.append(sent)
-        self.goes_on.wait(10)
+        self.goes_on.wait(PROCESS_PATIENCE_S)
         refused = next(
             (response for what, response in self.refuses.items() if request_line.startswith(what)), None
         )

@@ -13,6 +13,7 @@ from ktui.tui.views.schemas import view
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.patience import SHORT_TIMEOUT_S
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 
@@ -87,7 +88,7 @@ async def test_schemas_are_fetched_only_for_the_subjects_on_screen() -> None:
 
 @pytest.mark.thorough
 async def test_hanging_schema_registry_does_not_block_the_console(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(view, "TIMEOUT_S", 0.3)
+    monkeypatch.setattr(view, "TIMEOUT_S", SHORT_TIMEOUT_S)
     with StubRegistry() as stub:
         stub.add_subject("a", order())
         stub.pause.clear()

@@ -17,7 +17,7 @@ from ktui.adapters.common.errors import RequestError, UnknownOutcomeError
 from ktui.adapters.schemas.subjects import SubjectRegistry
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.clusters.simulated.cluster import SimulatedCluster
-from tests.support.patience import SHORT_TIMEOUT_S
+from tests.support.patience import PATIENCE_S
 
 OLD = {"type": "record", "name": "Order", "fields": []}
 NEW = {**OLD, "fields": [{"name": "shop", "type": "string"}]}
@@ -42,8 +42,9 @@ def operator(tmp_path: Path) -> ChangeExecutor:
 
 
 def change(stub: StubRegistry, subject: str = "orders-value") -> RegisterSchema:
-    registry = SubjectRegistry(stub.url, SHORT_TIMEOUT_S)
-    return RegisterSchema(registry, subject, "order.avsc", json.dumps(NEW), "AVRO")
+    return RegisterSchema(
+        SubjectRegistry(stub.url, PATIENCE_S), subject, "order.avsc", json.dumps(NEW), "AVRO"
+    )
 
 
 async def test_registering_a_schema_under_an_existing_subject_reports_the_new_version_number(

@@ -11,6 +11,8 @@ from types import TracebackType
 from typing import Any, Final, Self
 from urllib.parse import parse_qsl, unquote, urlsplit
 
+from tests.support.patience import PROCESS_PATIENCE_S
+
 
 @dataclass(frozen=True)
 class Generation:
@@ -136,7 +138,7 @@ class StubRegistry:
         path = unquote(parts.path)
         self.received.append(path)
         self.logins.append(request.headers.get("Authorization"))
-        self.pause.wait(10)
+        self.pause.wait(PROCESS_PATIENCE_S)
         if f"{request.command} {path}" in self.unanswered:
             return
         status, body = self._found(path, dict(parse_qsl(parts.query)))

@@ -11,6 +11,12 @@ from collections.abc import Iterator
 import pytest
 
 from ktui.adapters.sandbox.nodes.readiness import brokers_known_to, is_listening, is_zookeeper_ready
+from tests.support.patience import PATIENCE_S
+
+
+@pytest.fixture(autouse=True)
+def patient_probes(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ktui.adapters.sandbox.nodes.readiness._TIMEOUT_S", PATIENCE_S)
 
 
 @contextlib.contextmanager
