@@ -22,7 +22,6 @@ from ktui.adapters.schemas.subjects import SubjectRegistry
 from ktui.adapters.tunnels.parse import parse_via
 from tests.adapters.http.http_stub import CERTIFICATES, server_tls, serving
 from tests.support.network.proxies import Socks
-from tests.support.patience import SHORT_TIMEOUT_S
 
 
 def test_http_client_reuses_one_connection_for_many_requests() -> None:
@@ -59,8 +58,8 @@ def test_next_http_request_succeeds_after_an_incomplete_response() -> None:
                 return 100
 
         server.responses["/half"] = Half(b"[")
-        client = HttpClient(server.address, SHORT_TIMEOUT_S, None, None)
-        until = time.monotonic() + 5 * SHORT_TIMEOUT_S
+        client = HttpClient(server.address, 4, None, None)
+        until = time.monotonic() + 20
         with pytest.raises(HttpError, match="timed out"):
             client.request("/half")
         assert time.monotonic() < until
