@@ -7,16 +7,12 @@ import socket
 import struct
 import threading
 from collections.abc import Iterator
+from unittest.mock import patch
 
 import pytest
 
 from ktui.adapters.sandbox.nodes.readiness import brokers_known_to, is_listening, is_zookeeper_ready
 from tests.support.patience import PATIENCE_S
-
-
-@pytest.fixture(autouse=True)
-def patient_probes(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("ktui.adapters.sandbox.nodes.readiness._TIMEOUT_S", PATIENCE_S)
 
 
 @contextlib.contextmanager
@@ -32,7 +28,8 @@ def server(response: bytes, *, reads: int = 64) -> Iterator[int]:
 
         thread = threading.Thread(target=respond_once)
         thread.start()
-        yield listener.getsockname()[1]
+        with patch("ktui.adapters.sandbox.nodes.readiness._TIMEOUT_S", PATIENCE_S):
+            yield listener.getsockname()[1]
         thread.join()
 
 
