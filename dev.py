@@ -278,7 +278,7 @@ def command_workload(arguments: list[str]) -> None:
 def command_test(arguments: list[str]) -> None:
     """Run the tests, including those on a KRaft and a ZooKeeper cluster"""
     log_step(
-        "all tests take 15 to 25 minutes on two cores. To run fewer, name a file or directory, as in "
+        "all tests take about 20 minutes on two cores. To run fewer, name a file or directory, as in "
         "`python3 dev.py test tests/widgets`"
     )
     markers = "not thorough and not matrix"
