@@ -13,6 +13,7 @@ from ktui.tui.cli.recordings import demo
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.schemas import commands as schemas
 from tests.support.network.non_kafka_servers import closed_port
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.tui.cli.ktui_runner import ktui
 
 
@@ -123,7 +124,7 @@ def test_command_exits_quietly_on_a_closed_pipe() -> None:
         assert process.stderr is not None
         process.stdout.close()
         assert process.stderr.read() == b""
-        assert process.wait(30) in (0, 1)
+        assert process.wait(PROCESS_PATIENCE_S) in (0, 1)
 
 
 def test_connection_error_prints_nothing_on_stdout_in_json_mode() -> None:

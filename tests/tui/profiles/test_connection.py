@@ -18,7 +18,7 @@ from ktui.tui.profiles.connection import unattended_connection_config
 from ktui.tui.profiles.profile import Profile
 from tests.support.network import sshd
 from tests.support.network.non_kafka_servers import closed_port
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.tui.profiles.secret_profiles import PROFILE, password_of
 
 
@@ -86,7 +86,7 @@ def test_ssh_askpass_is_used_for_an_explicit_login_but_not_for_a_background_conn
         via = unattended_connection_config(Profile("p", via=server.via)).via
         assert via is not None
         with pytest.raises(TunnelError, match="Permission denied"):
-            via.open(Address("127.0.0.1", int(closed_port().partition(":")[2])), PATIENCE_S)
+            via.open(Address("127.0.0.1", int(closed_port().partition(":")[2])), PROCESS_PATIENCE_S)
         assert via.needs_user_input
         via.log_in()
         assert not via.needs_user_input

@@ -18,6 +18,7 @@ from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.records.writing.singly import put
 from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.patience import PROCESS_PATIENCE_S
 
 LINES = range(1, 31)
 
@@ -37,7 +38,9 @@ def test_advice_selects_exactly_the_lines_that_are_not_known_to_be_stored(seed: 
     text = " ".join(LineReport.of(stored[-1], unwritten, unknown).saved(tmp_path / "my state").messages())
     (command,) = re.findall("`(.*)`", text)
     data = "".join(f"{line}\n" for line in LINES)
-    selected = subprocess.check_output(["sh", "-c", command], input=data, text=True, timeout=30)
+    selected = subprocess.check_output(
+        ["sh", "-c", command], input=data, text=True, timeout=PROCESS_PATIENCE_S
+    )
     assert [*map(int, selected.split())] == sorted(unwritten + unknown)
     assert ("duplicate" in text) is bool(unknown)
 

@@ -22,6 +22,7 @@ from ktui.adapters.sandbox.locked_jars import LockedJar, release_name
 from ktui.adapters.sandbox.locked_jars import locked_jars as jars_of
 from ktui.adapters.sandbox.metrics_agents import AGENT_RELEASES
 from ktui.adapters.sandbox.releases import VERSIONS
+from tests.support.patience import PROCESS_PATIENCE_S
 
 pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 
@@ -156,7 +157,7 @@ def test_two_concurrent_processes_download_sandbox_jars_once(
     for process in both:
         process.start()
     for process in both:
-        process.join(60)
+        process.join(PROCESS_PATIENCE_S)
     assert [process.exitcode for process in both] == [0, 0]
     assert len(repository.requested_jars) == 3
 

@@ -29,7 +29,7 @@ def stub() -> Iterator[StubWorker]:
 
 def ktui(*words: str, home: Path | None = None) -> subprocess.CompletedProcess[str]:
     environment = os.environ | ({} if home is None else {"XDG_CONFIG_HOME": str(home)})
-    return run_command([sys.executable, "-m", "ktui", *words], timeout=60, env=environment)
+    return run_command([sys.executable, "-m", "ktui", *words], env=environment)
 
 
 def test_connector_list_shows_running_and_failed_task_counts_in_text_and_json(stub: StubWorker) -> None:
