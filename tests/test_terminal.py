@@ -82,14 +82,14 @@ def test_terminal_helper_includes_the_screen_text_in_its_timeout_error() -> None
 def test_terminal_helper_returns_the_exit_code_of_a_finished_or_killed_program() -> None:
     with python("raise SystemExit(7)") as terminal:
         assert terminal.wait_exit() == 7
-    with python("import time; print('up', flush=True); time.sleep(60)") as terminal:
+    with python("import time; print('up', flush=True); time.sleep(3600)") as terminal:
         terminal.wait_for("up")
         terminal.signal(signal.SIGTERM)
         assert terminal.wait_exit() == 143
 
 
 def test_terminal_helper_sends_sighup_to_the_program_when_hanging_up() -> None:
-    with python("import time; print('up', flush=True); time.sleep(60)") as terminal:
+    with python("import time; print('up', flush=True); time.sleep(3600)") as terminal:
         terminal.wait_for("up")
         terminal.hang_up()
         assert terminal.wait_exit() == 129
@@ -97,7 +97,7 @@ def test_terminal_helper_sends_sighup_to_the_program_when_hanging_up() -> None:
 
 def test_closing_the_terminal_helper_kills_a_program_that_ignores_sighup() -> None:
     ignores = "import signal, time; signal.signal(signal.SIGHUP, signal.SIG_IGN)"
-    stubborn = f"{ignores}; print('up', flush=True); time.sleep(60)"
+    stubborn = f"{ignores}; print('up', flush=True); time.sleep(3600)"
     with python(stubborn) as terminal:
         terminal.wait_for("up")
     with pytest.raises(ProcessLookupError):

@@ -34,8 +34,6 @@ RATES: Final = {"slow": 10.0, "medium": 1_000.0, "fast": 20_000.0}
 SECONDS: Final = 13.0
 SPAN_S: Final = 10.0
 SHORT_S: Final = 3.0
-SLACK_S: Final = 5.0
-"""Allows for a command that starts late on a busy machine."""
 AFTER_S: Final = 8.0
 DELETED: Final = 50
 """The number of records that DeleteRecords removes."""
@@ -74,8 +72,9 @@ def test_message_rate_samples_add_up_to_the_number_of_records_produced(
     with watch(cluster) as live:
         live.wait(is_fully_loaded)
         live.wait_for_rates(list(rates))
-        with SteadyProducers(cluster.bootstrap_servers, SHORT_S + SLACK_S, rates) as producers:
+        with SteadyProducers(cluster.bootstrap_servers, SERVER_PATIENCE_S, rates) as producers:
             found, _ = asyncio.run(_measured(cluster, SHORT_S))
+            producers.stop()
         wait_until(lambda: all(live.rates.spark(name, 2) == (0, 0) for name in rates), 30, "all is still")
         topics = live.rates.topics
     frames = topics.tiers[0]

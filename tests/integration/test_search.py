@@ -15,7 +15,7 @@ from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.ktui_process import begin, run
 from tests.integration.produced_topics import read_topic
-from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S, SHORT_TIMEOUT_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.tails import TrackingProducer
 
@@ -87,7 +87,7 @@ def test_search_is_reported_as_incomplete_if_an_open_transaction_blocks_later_re
         other.flush()
         pen.write(None, b"wanted", partition=0)
         pen.flush()
-        blocked = run(cluster, first, gap, "--where", "wanted", "--json", "--timeout", "3")
+        blocked = run(cluster, first, gap, "--where", "wanted", "--json", "--timeout", str(SHORT_TIMEOUT_S))
     finally:
         other.producer.abort_transaction(SERVER_PATIENCE_S)
     summary = json.loads(blocked.stderr)

@@ -19,7 +19,7 @@ from tests.support.partitions.lab import MODES, Lab, running_lab
 from tests.support.partitions.observer import values_in
 from tests.support.partitions.probes import ACKNOWLEDGED
 from tests.support.partitions.truth import BROKERS
-from tests.support.patience import CLIENT_PATIENCE_S, PROCESS_PATIENCE_S, SERVER_PATIENCE_S
+from tests.support.patience import CATCH_UP_PATIENCE_S, PROCESS_PATIENCE_S, SERVER_PATIENCE_S
 from tests.support.programs.fork_server import Command
 
 pytestmark = pytest.mark.matrix  # Without `integration`, so that lost records are never retried away.
@@ -131,7 +131,7 @@ def test_reads_include_the_records_written_to_the_new_leader(scenario: Scenario)
     assert (backup.code, backed_up(backup)) == (0, set(stored)), backup
     counted = scenario.run("tail", topic, "--count")
     assert (counted.code, counted.stdout.strip()) == (0, str(len(stored))), counted
-    assert becomes_true(has_followed, CLIENT_PATIENCE_S), following
+    assert becomes_true(has_followed, CATCH_UP_PATIENCE_S), following
     following.kill()
 
 

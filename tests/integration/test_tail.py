@@ -13,6 +13,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.sample_records import write_varied_records
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole
 
 
@@ -51,7 +52,7 @@ def test_filter_and_start_position_can_be_changed_while_a_tail_is_running(
         watched.tail.want(replace(watched.tail.spec, filter=parse_filter("key=c3 .n < 150", 0)))
         before = sum(record.key == b"c3" for record in first.window)
         watched.wait(lambda view: view.counts.behind == 0 and view.counts.matched == 5 + before)
-        around = watched.tail.around(*pen.sent[50][:2], before=3, after=2).result(20)
+        around = watched.tail.around(*pen.sent[50][:2], before=3, after=2).result(SERVER_PATIENCE_S)
         place = [one for one in sorted(pen.sent) if one.partition == pen.sent[50].partition]
         at = place.index(pen.sent[50])
         assert [as_sent(record) for record in around] == place[max(0, at - 3) : at + 3]

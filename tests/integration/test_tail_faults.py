@@ -18,6 +18,7 @@ from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset, Sinc
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole
 
 
@@ -108,7 +109,7 @@ def test_tail_skips_aborted_records_and_holds_back_open_transactions(
     producer = Producer({
         "bootstrap.servers": cluster.bootstrap_servers, "transactional.id": name, "log_level": 0, "linger.ms": 0,
     })  # fmt: skip
-    producer.init_transactions(60)
+    producer.init_transactions(SERVER_PATIENCE_S)
     for number in range(6):
         producer.begin_transaction()
         for index in range(20):
@@ -117,11 +118,11 @@ def test_tail_skips_aborted_records_and_holds_back_open_transactions(
             written += 1
             if number % 2 == 0:
                 committed.append(value)
-        producer.flush(30)
+        producer.flush(SERVER_PATIENCE_S)
         if number % 2:
-            producer.abort_transaction(60)
+            producer.abort_transaction(SERVER_PATIENCE_S)
         else:
-            producer.commit_transaction(60)
+            producer.commit_transaction(SERVER_PATIENCE_S)
     view = read(cluster, whole(name))
     assert sorted(record.value or b"" for record in view.window) == sorted(committed)
     assert view.counts.seen == len(committed)
@@ -131,10 +132,10 @@ def test_tail_skips_aborted_records_and_holds_back_open_transactions(
     assert key.counts.matched == len(committed)
     producer.begin_transaction()
     producer.produce(name, value=b"open", partition=0)
-    producer.flush(30)
+    producer.flush(SERVER_PATIENCE_S)
     with Watched(cluster, TailSpec(name, EARLIEST)) as watched:
         watched.wait(lambda view: view.counts.matched == len(committed) and view.counts.held_back == 1)
-        producer.commit_transaction(60)
+        producer.commit_transaction(SERVER_PATIENCE_S)
         watched.wait(lambda view: view.counts.matched == len(committed) + 1 and view.counts.held_back == 0)
 
 
@@ -153,7 +154,7 @@ def test_tail_reads_a_20_mb_record_in_full_but_buffers_only_64_kib_for_display(
         large = next(record for record in view.window if record.key == b"large")
         assert (len(large.value or b""), large.cut) == (1 << 16, 20_000_000 - (1 << 16))
         assert large.size > 20_000_000
-        (record,) = watched.tail.around(0, large.offset, before=0, after=0).result(30)
+        (record,) = watched.tail.around(0, large.offset, before=0, after=0).result(SERVER_PATIENCE_S)
         assert as_sent(record) in pen.sent
 
 
@@ -168,7 +169,7 @@ def test_tail_starts_at_the_log_start_offset_if_the_requested_offset_was_deleted
         pen.write(b"k", b"%d" % number)
     pen.flush()
     admin = client(cluster)
-    admin.delete_records([TopicPartition(name, 0, 60)])[TopicPartition(name, 0)].result(20)
+    admin.delete_records([TopicPartition(name, 0, 60)])[TopicPartition(name, 0)].result(SERVER_PATIENCE_S)
     late = [one for one in pen.sent if one.offset >= 60]
     assert_same(read(cluster, whole(name)), late)
     assert_same(read(cluster, whole(name, start=Offset(10))), late)
@@ -176,7 +177,7 @@ def test_tail_starts_at_the_log_start_offset_if_the_requested_offset_was_deleted
     assert read(cluster, whole(name, start=Offset(1_000))).counts.seen == 0
     with Watched(cluster, TailSpec(name, EARLIEST, bytes_per_s=1)) as watched:
         watched.wait(lambda view: view.state is TailState.READING or view.counts.matched)
-        admin.delete_records([TopicPartition(name, 0, -1)])[TopicPartition(name, 0)].result(20)
+        admin.delete_records([TopicPartition(name, 0, -1)])[TopicPartition(name, 0)].result(SERVER_PATIENCE_S)
         pen.write(b"new", b"new")
         pen.flush()
         watched.tail.want(replace(watched.tail.spec, bytes_per_s=None))
@@ -238,15 +239,15 @@ def test_tail_creates_no_consumer_group_or_topic_and_commits_no_offsets(
     topics = oracle.metadata().topics
     with Watched(cluster, TailSpec(name, EARLIEST, Filter())) as watched:
         watched.wait(lambda view: view.counts.matched == 30)
-        during = admin.list_consumer_groups(request_timeout=10).result(20).valid
+        during = admin.list_consumer_groups(request_timeout=SERVER_PATIENCE_S).result(SERVER_PATIENCE_S).valid
     absent = read(cluster, whole(f"{name}-absent"))
     assert absent.stopped is StopReason.FAILED
     assert "does not exist" in (absent.message or "")
-    groups = admin.list_consumer_groups(request_timeout=10).result(20).valid
+    groups = admin.list_consumer_groups(request_timeout=SERVER_PATIENCE_S).result(SERVER_PATIENCE_S).valid
     assert not [one.group_id for one in (*during, *groups) if "ktui" in one.group_id or name in one.group_id]
     for group in groups:
         committed = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group.group_id)])
-        offsets = committed[group.group_id].result(20).topic_partitions
+        offsets = committed[group.group_id].result(SERVER_PATIENCE_S).topic_partitions
         assert name not in {one.topic for one in offsets or ()}
     wait_until(lambda: oracle.metadata().topics - {"__consumer_offsets"} <= topics, 10, "no topic was added")
     assert f"{name}-absent" not in oracle.metadata().topics

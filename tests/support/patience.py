@@ -15,11 +15,13 @@ _FACTOR: Final = float(os.environ.get("KTUI_TEST_PATIENCE_FACTOR", "1"))
 PATIENCE_S: Final = 10.0 * _FACTOR
 """For anything that happens inside the test's own process."""
 PROCESS_PATIENCE_S: Final = 120.0 * _FACTOR
-"""For a child process. Beside the other workers and their clusters, it can take ten times as long as on its own."""
+"""For a child process, which can run ten times slower on a busy machine. Some of ktui's retry intervals are shorter,
+so a wait does not prove what triggered its result.
+"""
 SERVER_PATIENCE_S: Final = 120.0 * _FACTOR
 """For real servers, which may have to elect a leader or recover their logs first."""
-CLIENT_PATIENCE_S: Final = 30.0 * _FACTOR
-"""For a running client to catch up with Kafka, where a longer delay would be a fault."""
+CATCH_UP_PATIENCE_S: Final = 30.0 * _FACTOR
+"""For a running ktui process to catch up with the cluster. A longer delay is a bug."""
 SHORT_TIMEOUT_S: Final = 4.0 * _FACTOR
 """For ktui's `--timeout` where some requests are meant to run into it. Proving a lost quorum takes most of it."""
 

@@ -55,7 +55,7 @@ def connector(server: Sshd) -> ConnectionOpener:
 
 async def refusal(connector: ConnectionOpener, address: Address) -> str:
     with pytest.raises(ConnectError) as caught:
-        await connector.open(address, timeout_s=20)
+        await connector.open(address, timeout_s=PROCESS_PATIENCE_S)
     assert caught.value.step is ConnectStep.CONNECT
     return caught.value.reason
 
@@ -76,7 +76,7 @@ async def test_all_connections_share_one_ssh_session(server: Sshd, tmp_path: Pat
     there = connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
-        opened = await asyncio.gather(*(there.open(broker, timeout_s=20) for _ in range(5)))
+        opened = await asyncio.gather(*(there.open(broker, timeout_s=PROCESS_PATIENCE_S) for _ in range(5)))
         assert await opened[4].exchange(REQUEST) == (b"\0answer" * 100_000)[1:]
         assert (tmp_path / "log").read_text().count("Accepted publickey") == 1
         assert len(children(f"{tmp_path}/ssh_config")) == 1
@@ -90,7 +90,7 @@ async def test_each_ssh_destination_gets_its_own_session(server: Sshd, tmp_path:
     async with running(stub):
         for via in (server.via, server.via.replace("ssh:", "ssh://")):
             there = ConnectionOpener(Security(via=parse_via(via)))
-            connection = await there.open(Address(NAMES[0], stub.address.port), timeout_s=20)
+            connection = await there.open(Address(NAMES[0], stub.address.port), timeout_s=PROCESS_PATIENCE_S)
             assert await connection.exchange(REQUEST) == b"answer"
             connection.abort()
     assert len(children(f"{tmp_path}/ssh_config")) == 2
@@ -104,7 +104,7 @@ async def test_pending_request_fails_when_the_broker_closes_a_connection_tunnele
     stub = Stub(responses={METADATA: lambda request: request_seen.set()})
     there = connector(server)
     async with running(stub):
-        connection = await there.open(Address(NAMES[0], stub.address.port), timeout_s=20)
+        connection = await there.open(Address(NAMES[0], stub.address.port), timeout_s=PROCESS_PATIENCE_S)
         waiting = asyncio.create_task(connection.exchange(REQUEST))
         await request_seen.wait()
         stub.cut()
@@ -123,7 +123,7 @@ async def test_the_tunnel_reconnects_after_an_ssh_server_outage(
     there = connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
-        connection = await there.open(broker, timeout_s=20)
+        connection = await there.open(broker, timeout_s=PROCESS_PATIENCE_S)
         server.end()
         for _ in range(2):
             with pytest.raises(ConnectionLostError, match=r"the SSH connection to 127\.0\.0\.1 was lost"):
@@ -143,7 +143,7 @@ async def test_connection_error_mentions_an_unreachable_ssh_host_only_once(serve
     pool = BrokerPool([Address(name, 9092) for name in NAMES], Security(via=parse_via(server.via)))
     for _ in range(3):
         with pytest.raises(AllAddressesFailedError) as caught:
-            await pool.bootstrap_link(Lane.READ, timeout_s=20).versions()
+            await pool.bootstrap_link(Lane.READ, timeout_s=PROCESS_PATIENCE_S).versions()
         message = (
             "cannot connect to any address: cannot open an SSH connection to 127.0.0.1: Connection refused"
         )
@@ -160,7 +160,8 @@ async def test_connection_error_names_the_address_that_the_ssh_host_cannot_reach
     message = rf"127\.0\.0\.1 cannot reach {NAMES[0]}:1: Connection refused"
     with pytest.raises(HttpError, match=message):  # a schema registry, for example
         await asyncio.to_thread(
-            HttpClient(WebAddress(f"http://{NAMES[0]}:1"), 20, parse_via(server.via)).request, "/"
+            HttpClient(WebAddress(f"http://{NAMES[0]}:1"), PROCESS_PATIENCE_S, parse_via(server.via)).request,
+            "/",
         )
 
 
@@ -194,7 +195,8 @@ from ktui.adapters.tunnels.parse import parse_via
 route = parse_via({server.via!r})
 route.log_in()
 route.log_in()
-with route.open(Address("{server.address.partition(":")[0]}", {server.address.rpartition(":")[2]}), 20) as sock:
+address = Address("{server.address.partition(":")[0]}", {server.address.rpartition(":")[2]})
+with route.open(address, {PROCESS_PATIENCE_S}) as sock:
     print(sock.recv(7).decode())
 """
     with Terminal([sys.executable, "-c", script], env={"SSH_AUTH_SOCK": None}) as terminal:
@@ -231,7 +233,7 @@ async def test_second_connection_attempt_succeeds_after_the_first_timed_out_on_a
         with pytest.raises(ConnectError) as caught:
             await there.open(broker, timeout_s=0.5)
         assert str(caught.value) == f"no response through {server.via} within 0.5 s"
-        (await there.open(broker, timeout_s=20)).abort()
+        (await there.open(broker, timeout_s=PROCESS_PATIENCE_S)).abort()
 
 
 async def test_a_dead_jump_host_is_named_in_the_error(server: Sshd, tmp_path: Path) -> None:

@@ -67,7 +67,9 @@ async def test_a_broker_name_is_resolved_at_the_far_end_of_the_tunnel(via: str) 
     stub = Stub(responses={METADATA: b"\0answer" * 100_000})
     async with running(stub):
         broker = Address("kafka-1.invalid", stub.address.port)
-        connection = await ConnectionOpener(Security(via=parse_via(via))).open(broker, timeout_s=20)
+        connection = await ConnectionOpener(Security(via=parse_via(via))).open(
+            broker, timeout_s=PROCESS_PATIENCE_S
+        )
         assert await connection.exchange(REQUEST) == (b"\0answer" * 100_000)[1:]
         stub.cut()
         with pytest.raises(ConnectionLostError):
@@ -81,11 +83,13 @@ async def test_tls_through_a_tunnel_verifies_the_broker_hostname(via: str) -> No
     tls = parse_security(f"security.protocol=SSL\n{TRUST}", "client.properties")
     connector = ConnectionOpener(Security(tls.protocol, tls=tls.tls, via=security.via))
     async with running(stub):
-        connection = await connector.open(Address("localhost", stub.address.port), timeout_s=20)
+        connection = await connector.open(
+            Address("localhost", stub.address.port), timeout_s=PROCESS_PATIENCE_S
+        )
         assert await connection.exchange(REQUEST) == b"answer"
         connection.abort()
         with pytest.raises(ConnectError, match="certificate was rejected: hostname mismatch") as caught:
-            await connector.open(Address("kafka-1.invalid", stub.address.port), timeout_s=20)
+            await connector.open(Address("kafka-1.invalid", stub.address.port), timeout_s=PROCESS_PATIENCE_S)
         assert caught.value.step is ConnectStep.TLS
 
 
@@ -121,7 +125,7 @@ async def test_proxy_credentials_are_sent_and_never_displayed(proxy: type[Socks 
         with proxy(wants_login=True) as there:
             broker = Address("b.invalid", stub.address.port)
             route = parse_via(f"{scheme}://{LOGIN}{there.address}")
-            (await ConnectionOpener(Security(via=route)).open(broker, timeout_s=20)).abort()
+            (await ConnectionOpener(Security(via=route)).open(broker, timeout_s=PROCESS_PATIENCE_S)).abort()
             assert there.received == [("b.invalid", stub.address.port)]
             assert "hunter" not in f"{route!r} {route.label} {route.written} {Security(via=route)!r}"
             rejected = await refusal(f"{scheme}://ann:hunter3@{there.address}", broker)
@@ -241,9 +245,9 @@ async def test_https_through_a_tunnel_verifies_the_server_hostname(
     monkeypatch.setenv("SSL_CERT_FILE", TRUST.rpartition("=")[2].strip())
 
     def get(host: str) -> bytes:
-        return HttpClient(WebAddress(f"https://{host}:{web.server_address[1]}"), 20, parse_via(via)).request(
-            "/"
-        )
+        return HttpClient(
+            WebAddress(f"https://{host}:{web.server_address[1]}"), PROCESS_PATIENCE_S, parse_via(via)
+        ).request("/")
 
     try:
         assert await asyncio.to_thread(get, "localhost")
@@ -265,7 +269,7 @@ async def test_address_override_for_host_and_port_wins_over_an_override_for_the_
         }
         connector = ConnectionOpener(Security(places=places))
         for port, response in ((1, b"one"), (2, b"other")):
-            connection = await connector.open(Address("k.invalid", port), timeout_s=20)
+            connection = await connector.open(Address("k.invalid", port), timeout_s=PROCESS_PATIENCE_S)
             assert await connection.exchange(REQUEST) == response
             connection.abort()
 

@@ -6,6 +6,7 @@ acknowledged` to FILE for each topic.
 
 from __future__ import annotations
 
+import signal
 import subprocess
 import sys
 import tempfile
@@ -14,6 +15,7 @@ from bisect import bisect_right
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
+from threading import Event
 from types import TracebackType
 from typing import IO, Any, Final, Self
 
@@ -58,6 +60,11 @@ class SteadyProducers:
         assert self._process.stdout.readline() == "ready\n"
         return self
 
+    def stop(self) -> None:
+        """End the production early. Pending records are still delivered and logged."""
+        assert self._process is not None
+        self._process.terminate()
+
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
@@ -94,10 +101,12 @@ def produce(notes: IO[str], servers: str, seconds: float, acks: str, rates: Mapp
     for topic in topics:
         producer.produce(topic.name, VALUE, on_delivery=topic.on_delivery)
     producer.flush(120)
+    stopped = Event()
+    signal.signal(signal.SIGTERM, lambda *_: stopped.set())
     sys.stdout.write("ready\n")
     sys.stdout.flush()
     began = noted_at = time.monotonic()
-    while (now := time.monotonic()) - began < seconds:
+    while (now := time.monotonic()) - began < seconds and not stopped.is_set():
         for topic in topics:
             while topic.sent < topic.rate * (now - began):
                 producer.produce(topic.name, VALUE, on_delivery=topic.on_delivery)

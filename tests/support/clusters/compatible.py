@@ -12,7 +12,7 @@ from typing import Final
 import pytest
 from confluent_kafka import Producer
 
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 TOPIC: Final = "orders"
 KFAKE_SOURCE: Final = Path(__file__).with_name("kfake")
@@ -26,7 +26,7 @@ def mock_cluster() -> Iterator[str]:
     owner = Producer({"test.mock.num.brokers": 3, "log_level": 0})
     try:
         # The mock has no CreateTopics. It creates a topic when a producer asks for it.
-        broker = next(iter(owner.list_topics(TOPIC, timeout=PATIENCE_S).brokers.values()))
+        broker = next(iter(owner.list_topics(TOPIC, timeout=PROCESS_PATIENCE_S).brokers.values()))
         yield f"{broker.host}:{broker.port}"
     finally:
         owner.close()

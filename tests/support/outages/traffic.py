@@ -11,7 +11,7 @@ from typing import Final
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
 
 from tests.support.clients.independent import becomes_true
-from tests.support.patience import CLIENT_PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 RECORDS_PER_S: Final = 20
 BATCH_PERIOD_S: Final = 0.5
@@ -59,7 +59,7 @@ class PartitionWriter(threading.Thread):
 
         try:
             consumer.assign([TopicPartition(self._topic, self._index, OFFSET_BEGINNING)])
-            becomes_true(has_read_all, CLIENT_PATIENCE_S)
+            becomes_true(has_read_all, SERVER_PATIENCE_S)
         finally:
             consumer.close()
         return len(unread)

@@ -17,7 +17,7 @@ from tests.support.partitions.lab import POLL_S, Lab
 from tests.support.partitions.observer import values_in
 from tests.support.partitions.probes import Partition
 from tests.support.partitions.truth import BROKERS, Truth
-from tests.support.patience import CLIENT_PATIENCE_S, SERVER_PATIENCE_S, SHORT_TIMEOUT_S
+from tests.support.patience import CATCH_UP_PATIENCE_S, SERVER_PATIENCE_S, SHORT_TIMEOUT_S
 from tests.support.programs.fork_server import Command
 from tests.support.programs.watch_process import HOST, fetch, free_port
 
@@ -71,7 +71,7 @@ class Trial(ExitStack):
         def violations() -> str:
             return "\n".join(self._judge_watchers(invariants.check_recovery))
 
-        return "" if becomes_true(lambda: not violations(), CLIENT_PATIENCE_S) else violations()
+        return "" if becomes_true(lambda: not violations(), CATCH_UP_PATIENCE_S) else violations()
 
     def check_under_faults(self) -> str:
         return self._in_steady_state("under faults", lambda: self._lab.settle(QUIET_S), self._judge_faulty)
@@ -165,7 +165,7 @@ class Trial(ExitStack):
             return not found
 
         if not have_caught_up():
-            self._observe_until(truth, have_caught_up, CLIENT_PATIENCE_S)
+            self._observe_until(truth, have_caught_up, CATCH_UP_PATIENCE_S)
         return found
 
     def _judge_watchers(self, check: HealthCheck) -> Iterator[str]:

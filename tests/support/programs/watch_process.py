@@ -51,12 +51,13 @@ def samples(text: str) -> Mapping[str, float]:
 
 
 class WatchProcess:
-    """A `ktui watch` process. `home` holds its configuration, state and output."""
+    """A `ktui watch` process. `home` holds its configuration, state and output. `setup` is Python code to run first."""
 
-    def __init__(self, home: Path, *words: str, config: str = "") -> None:
+    def __init__(self, home: Path, *words: str, config: str = "", setup: str = "") -> None:
         self.home = home
         self.port = free_port()
         self._words = words
+        self._start = ("-c", f"{setup}\nfrom ktui.tui.cli import main; main()") if setup else ("-m", "ktui")
         self._process: subprocess.Popen[bytes] | None = None
         (home / "ktui").mkdir(parents=True, exist_ok=True)
         self.config = home / "ktui" / "config.toml"
@@ -75,7 +76,7 @@ class WatchProcess:
 
     def start(self) -> None:
         own = {"XDG_CONFIG_HOME": str(self.home), "XDG_STATE_HOME": str(self.home / "state")}
-        command = [sys.executable, "-m", "ktui", "watch", "--listen", f"{HOST}:{self.port}", *self._words]
+        command = [sys.executable, *self._start, "watch", "--listen", f"{HOST}:{self.port}", *self._words]
         with (self.home / "printed").open("ab") as printed:
             process = self._process = subprocess.Popen(
                 command,

@@ -78,7 +78,7 @@ def fetch_page(address: str) -> str:
     while True:
         try:
             with urllib.request.urlopen(
-                urllib.request.Request(address, headers=BEARER), timeout=5
+                urllib.request.Request(address, headers=BEARER), timeout=PROCESS_PATIENCE_S
             ) as response:
                 text: str = response.read().decode()
                 return text

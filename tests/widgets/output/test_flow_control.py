@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from ktui.widgets.output.flow_control import FrameTracker
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.widgets.counting_app import LAST
 
@@ -30,7 +31,7 @@ def test_outdated_screen_updates_are_skipped_when_a_stalled_terminal_recovers(tm
         terminal.wait_quiet(0.5)
         terminal.stall()
         terminal.press("c")
-        until = time.monotonic() + 60
+        until = time.monotonic() + PROCESS_PATIENCE_S
         while not notes.exists():
             assert time.monotonic() < until, "its loop is held up"
             time.sleep(0.02)

@@ -163,7 +163,10 @@ def test_all_profiles_status_watch_keeps_reporting_one_cluster_while_another_han
         env = {**os.environ, "XDG_CONFIG_HOME": str(tmp_path)}
         with subprocess.Popen(words, env=env, stdout=subprocess.PIPE, text=True) as process:
             try:
-                rounds = (json.loads(line)["clusters"] for line in islice(process.stdout, 300))
+                rounds = (
+                    json.loads(line)["clusters"]
+                    for line in islice(process.stdout, int(PROCESS_PATIENCE_S / 0.2))
+                )
                 first_loaded = next(one for one in rounds if one[-1]["brokers"])
             finally:
                 process.kill()
