@@ -10,6 +10,7 @@ from contextlib import contextmanager
 
 import pytest
 
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import NeverShown, Terminal
 
 TEXTUAL_APP = """
@@ -97,7 +98,7 @@ def test_terminal_helper_sends_sighup_to_the_program_when_hanging_up() -> None:
 
 def test_closing_the_terminal_helper_kills_a_program_that_ignores_sighup() -> None:
     ignores = "import signal, time; signal.signal(signal.SIGHUP, signal.SIG_IGN)"
-    stubborn = f"{ignores}; print('up', flush=True); time.sleep(3600)"
+    stubborn = f"{ignores}; print('up', flush=True); time.sleep({2 * PROCESS_PATIENCE_S})"
     with python(stubborn) as terminal:
         terminal.wait_for("up")
     with pytest.raises(ProcessLookupError):

@@ -15,8 +15,8 @@ _FACTOR: Final = float(os.environ.get("KTUI_TEST_PATIENCE_FACTOR", "1"))
 PATIENCE_S: Final = 10.0 * _FACTOR
 """For anything that happens inside the test's own process."""
 PROCESS_PATIENCE_S: Final = 120.0 * _FACTOR
-"""For a child process, which can run ten times slower on a busy machine. Some of ktui's retry intervals are shorter,
-so a wait does not prove what triggered its result.
+"""For a child process, which can run ten times slower on a busy machine. ktui's own retries and timeouts can fire
+within this time, so lengthen them in a test that must not depend on them.
 """
 SERVER_PATIENCE_S: Final = 120.0 * _FACTOR
 """For real servers, which may have to elect a leader or recover their logs first."""

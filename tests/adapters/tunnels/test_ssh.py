@@ -44,6 +44,8 @@ from tests.support.programs.terminal import Terminal
 def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Sshd]:
     if (reason := sshd.skip_reason()) is not None:
         pytest.skip(reason)
+    # A failed login must be noticed because ssh exits, not because this timeout runs out.
+    monkeypatch.setattr("ktui.adapters.tunnels.ssh._LOGIN_TIMEOUT_S", 2 * PROCESS_PATIENCE_S)
     with Sshd(tmp_path) as running:
         monkeypatch.setenv("PATH", running.path)
         yield running

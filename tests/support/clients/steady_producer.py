@@ -1,7 +1,7 @@
 """librdkafka producers with steady rates, in a separate process that logs acknowledgements.
 
 Usage: `python steady_producer.py FILE SERVERS SECONDS ACKS TOPIC=RATE…`. Every 20 ms, it appends a line `clock topic
-acknowledged` to FILE for each topic.
+acknowledged` to FILE for each topic. SIGTERM stops it early.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ class SteadyProducers:
         return self
 
     def stop(self) -> None:
-        """End the production early. Pending records are still delivered and logged."""
+        """Stop producing early. Pending records are still delivered and logged."""
         assert self._process is not None
         self._process.terminate()
 

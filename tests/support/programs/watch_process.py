@@ -51,7 +51,10 @@ def samples(text: str) -> Mapping[str, float]:
 
 
 class WatchProcess:
-    """A `ktui watch` process. `home` holds its configuration, state and output. `setup` is Python code to run first."""
+    """A `ktui watch` process. `home` holds its configuration, state and output.
+
+    `setup` is Python code to run in that process before ktui starts.
+    """
 
     def __init__(self, home: Path, *words: str, config: str = "", setup: str = "") -> None:
         self.home = home

@@ -193,7 +193,7 @@ def test_watch_keeps_monitoring_and_retries_when_an_alert_receiver_file_is_unrea
     at = f'bootstrap_servers = ["{closed_port()}"]'
     config = f'[profiles.prod]\n{at}\n[profiles.staging]\n{at}\nalerts = [{{ file = "staging.url" }}]'
     unreadable = 'ktui_receivers_unreadable{cluster_name="%s"}'
-    only_on_signal = "from ktui.adapters.watch import dispatch; dispatch.RELOAD_INTERVAL_S = 3600"
+    only_on_signal = "from ktui.adapters.watch import dispatch; dispatch.RELOAD_INTERVAL_S += 3600"
     with WatchProcess(tmp_path, config=config, setup=only_on_signal) as watch:
         watch.wait_for({unreadable % "prod": 0, unreadable % "staging": 1})
         address = watch.config.with_name("staging.url")
