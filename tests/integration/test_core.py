@@ -66,7 +66,6 @@ def test_busy_topic_shows_its_rate_with_a_sparkline(console: Terminal, witness: 
     eventually(console, lambda: is_right(rf"{name} .* ok +(\d+) +(?:{sparkline}|{beside_mark})"))
 
 
-@pytest.mark.thorough_cases("zookeeper-160x45")
 def test_tail_by_key_shows_the_newest_records_of_only_that_key(console: Terminal, witness: Witness) -> None:
     key = "customer-1007"
 
@@ -85,7 +84,6 @@ def test_tail_by_key_shows_the_newest_records_of_only_that_key(console: Terminal
     eventually(console, are_newest)
 
 
-@pytest.mark.thorough_cases("zookeeper-160x45")
 def test_topic_is_created_and_deleted_by_keyboard(console: Terminal, witness: Witness) -> None:
     name = f"prod.returns.{uuid4().hex[:8]}.v1"
     others = witness.metadata().topics
@@ -108,7 +106,6 @@ def test_topic_is_created_and_deleted_by_keyboard(console: Terminal, witness: Wi
     assert others <= witness.metadata().topics
 
 
-@pytest.mark.thorough_except("kraft")
 def test_new_console_shows_whose_traffic_changed_before_it_opened(production: Sandbox) -> None:
     changes = {"refunds": ("stop", 60, 0), "scans": ("drop", 90, 30), "checkins": ("surge", 30, 90)}
     for name in changes:

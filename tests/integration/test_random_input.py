@@ -70,7 +70,6 @@ def play(sandbox, topic, directory, **options):
     return reached["dialogs"]
 
 
-@pytest.mark.matrix
 def test_console_survives_brief_random_input_on_every_screen(cluster, new_topic, tmp_path):
     assert play(cluster, new_topic(3), tmp_path / "home", seed=0, actions=170, applies_changes=False)
 

@@ -140,6 +140,7 @@ def open_dialog(terminal: Terminal, name: str) -> None:
     terminal.wait_for("records will be lost", 15)
 
 
+@pytest.mark.both_kinds
 def test_console_creates_and_deletes_a_topic_with_the_keyboard_alone(
     watched: WatchedCluster, console: Terminal
 ) -> None:

@@ -36,7 +36,6 @@ def stalled_group(patch: pytest.MonkeyPatch, random: Random, members: Members, s
     )
 
 
-@pytest.mark.thorough_except("100[0-4]")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_stall_that_outlasts_a_session_stays_one_problem_whose_clock_never_restarts(
     monkeypatch, seed: int
@@ -54,7 +53,6 @@ def test_stall_that_outlasts_a_session_stays_one_problem_whose_clock_never_resta
             since = problem.since
 
 
-@pytest.mark.thorough_except("100[0-4]")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_only_two_returns_can_excuse_a_stall_and_each_excuse_ends(monkeypatch, seed: int) -> None:
     random = Random(seed)
@@ -71,7 +69,6 @@ def test_only_two_returns_can_excuse_a_stall_and_each_excuse_ends(monkeypatch, s
             assert [each.severity for each in problems if each.affects_health] == [Severity.RED], at
 
 
-@pytest.mark.thorough_except("100[0-4]")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_slow_group_that_stops_committing_never_looks_recovered(monkeypatch, seed: int) -> None:
     """The exception is a return after "has no consumers", which is a deployment."""
@@ -83,7 +80,6 @@ def test_slow_group_that_stops_committing_never_looks_recovered(monkeypatch, see
             break
 
 
-@pytest.mark.thorough_except("100[0-4]")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_restarts_cannot_hide_a_slow_group(monkeypatch, seed: int) -> None:
     random = Random(seed)

@@ -57,7 +57,6 @@ def test_balance_plan_respects_the_disk_limit_and_rack_awareness_when_disks_are_
     assert goal.below is None or plan.reachable == (fullest <= goal.below)
 
 
-@pytest.mark.thorough_except("[0-4]")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_balance_plan_is_deterministic_and_a_second_run_moves_nothing(seed: int) -> None:
     layout = layout_for(seed, fullness=0.2)

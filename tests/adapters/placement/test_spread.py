@@ -83,7 +83,6 @@ def test_drain_empties_the_broker_and_keeps_each_topic_spread_over_the_others(se
     assert max(leaders.values()) <= ceil(1.25 * leaders.total() / (after.brokers - 1)) or is_stated
 
 
-@pytest.mark.thorough_except("[12]")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_changing_the_replication_factor_keeps_each_topic_spread_over_the_brokers(seed: int) -> None:
     cluster = random_cluster(seed)

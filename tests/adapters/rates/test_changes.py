@@ -193,7 +193,6 @@ def test_only_a_change_in_a_gap_is_undated(before: int, after: int, changed_s: i
     assert (change.at, change.may_be_earlier) == dated
 
 
-@pytest.mark.thorough_except("25-3", "45-500")
 @pytest.mark.parametrize("late", [3, 10, 100, 500])
 @pytest.mark.parametrize("stall_s", [25, 45])
 def test_records_held_back_by_a_failover_do_not_hide_a_stop(late: int, stall_s: int) -> None:
@@ -203,14 +202,12 @@ def test_records_held_back_by_a_failover_do_not_hide_a_stop(late: int, stall_s: 
         assert 140 <= rates.changes["t"].at - EPOCH <= 160 + stall_s
 
 
-@pytest.mark.thorough_except("110")
 @pytest.mark.parametrize("every_s", [25, 60, 110, 180])
 def test_slow_topic_after_a_drop_has_not_stopped(every_s: int) -> None:
     seen = list(watch({"t": [20] * 300 + ([0] * (every_s - 1) + [5]) * (720 // every_s)}))
     assert not any(rates.stopped for rates in seen[320 + every_s :])
 
 
-@pytest.mark.thorough_except("1", "90")
 @pytest.mark.parametrize("busy_s", [1, 30, 60, 90, 150])
 def test_batch_job_with_a_late_last_write_has_not_stopped_between_runs(busy_s: int) -> None:
     job = [200] * busy_s + [0] * 25 + [100] + [0] * 180
@@ -219,7 +216,6 @@ def test_batch_job_with_a_late_last_write_has_not_stopped_between_runs(busy_s: i
         assert not any(rates.stopped for rates in seen[end - 170 : end])
 
 
-@pytest.mark.thorough_except("25")
 @pytest.mark.parametrize("after_s", [12, 25, 45])
 def test_early_pause_is_no_surge_and_no_start_when_it_leaves_the_history(after_s: int) -> None:
     seen = watch({"t": arrivals(Random(1), [20] * after_s + [0] * 65 + [20] * 950)})

@@ -15,7 +15,6 @@ from tests.support.pager.world import DAY, HOUR, MINUTE, Group, WatcherRun, Worl
 SEED = int(os.environ.get("KTUI_TEST_SEED", "1"))
 
 
-@pytest.mark.thorough
 def test_three_busy_hours_on_stub_brokers_raise_exactly_the_documented_alerts(tmp_path: Path) -> None:
     schedule = Schedule(1, 3 * HOUR, groups=10, intervals=(30,), pause_s=2 * MINUTE)
     incidents = {"dead consumer", "crash loop", "stuck partition", "slow consumer", "retention"}
@@ -37,7 +36,6 @@ def test_maintenance_on_old_timestamps_raises_no_alert_if_the_watcher_restarts(s
     assert simulate(World({group.name: group}, runs=runs), tmp_path, uses_sockets=False) == []
 
 
-@pytest.mark.thorough_except("595")
 @pytest.mark.parametrize("hung_at", [575, 595, 610])
 def test_consumer_that_hangs_as_the_watcher_restarts_is_reported_as_stuck(hung_at, tmp_path) -> None:
     group = Group("billing", 1, partitions=2, per_s=10, commit_s=5)

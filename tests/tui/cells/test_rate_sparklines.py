@@ -50,7 +50,6 @@ def test_partly_measured_time_is_a_gap_and_its_backlog_flattens_nothing() -> Non
     assert heights(cluster.view) == [4] * 4 + [8] * 4 + [4, 7, 4, 4]
 
 
-@pytest.mark.thorough_except("[05]-*")
 @pytest.mark.parametrize("watched_s", [40, 340], ids=["recent", "only in ten-second frames"])
 @pytest.mark.parametrize("phase_s", range(10))
 def test_failover_of_eight_seconds_leaves_a_gap_wherever_it_falls(phase_s: int, watched_s: int) -> None:

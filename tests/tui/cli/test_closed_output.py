@@ -17,7 +17,6 @@ FULL = "/dev/full"
 COMMANDS = ("--version", "--help", "completion bash")
 
 
-@pytest.mark.thorough_except("*---version", "| true-*")
 @pytest.mark.parametrize("command", COMMANDS)
 @pytest.mark.parametrize("lost", [">&-", "2>&-", "<&- >&- 2>&-", "2>/dev/full", "| true"])
 def test_closed_output_does_not_change_the_exit_code(command: str, lost: str) -> None:

@@ -115,7 +115,6 @@ async def test_sort_order_and_command_history_survive_a_console_restart():
         assert running.app.pages.view.effective_sort == chosen
 
 
-@pytest.mark.thorough_except("topics")
 @pytest.mark.parametrize("screen", ["topics", "partitions", "brokers", "groups"])
 async def test_saved_sort_is_announced_and_stays_cleared(screen):
     async with started() as running:

@@ -165,7 +165,6 @@ def test_total_is_not_drawn_if_a_topic_was_left_out() -> None:
     assert rates.past.missing == {"tiered"}
 
 
-@pytest.mark.thorough_except("730-*", "*-0.025")
 @pytest.mark.parametrize("lookup_s", [0, 0.006, 0.025])
 @pytest.mark.parametrize("ago_s", [670, 700, 730, 740, 790, 800, 850])
 def test_partial_first_period_of_a_new_topic_is_not_its_earlier_rate(lookup_s: float, ago_s: int) -> None:

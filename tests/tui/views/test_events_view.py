@@ -226,7 +226,6 @@ async def test_events_screen_points_to_topics_that_went_idle_until_that_is_old_n
         assert ":stopped" not in running.text
 
 
-@pytest.mark.thorough_except("7-*", "30-True-*")
 @pytest.mark.parametrize(
     ("listed", "is_recorded", "notes"),
     [(1, False, 6), (7, False, 4), (9, False, 3), (9, True, 2), (30, False, 2), (30, True, 1)],

@@ -165,7 +165,6 @@ async def test_pause_and_old_stop_are_noted_but_do_not_reorder_the_list(
         assert ("scans paused for 40s" in ui.text) == (change.kind == "pause")
 
 
-@pytest.mark.thorough_except("80-long", "160-short")
 @pytest.mark.parametrize("suffix", ["", ".logistics.fleet.vehicle-positions.v2"], ids=["short", "long"])
 @pytest.mark.parametrize("columns", [80, 120, 160])
 async def test_marks_move_no_column_and_tell_a_stop_from_a_drop(columns: int, suffix: str) -> None:

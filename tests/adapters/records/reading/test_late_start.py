@@ -18,7 +18,6 @@ from tests.support.virtual_time import run_virtual
 HOUR_MS = 3_600_000
 
 
-@pytest.mark.thorough_except("start0-*", "*-hung")
 @pytest.mark.parametrize("fault", ["no leader", "unreachable", "hung"])
 @pytest.mark.parametrize(
     ("start", "age_ms", "first", "has_gap"),

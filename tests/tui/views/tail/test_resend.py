@@ -183,7 +183,6 @@ async def test_up_and_down_keys_in_the_resend_form_jump_between_json_values(
         assert sent[0].value == b'{"id":70,"customer":"c42x","sum":15}'
 
 
-@pytest.mark.thorough_except("before3")
 @pytest.mark.parametrize(
     "before",
     [
