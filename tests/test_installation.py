@@ -32,7 +32,7 @@ def test_dev_py_repairs_links_that_a_zip_tool_unpacked_as_text(tmp_path: Path) -
     assert (tmp_path / "src/ktui/tui").samefile(tmp_path / "tui")
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_installing_needs_no_compiler(tmp_path: Path) -> None:
     options = [
         "--dry-run",

@@ -62,7 +62,7 @@ def test_cache_is_reused_unless_it_was_left_incomplete(repository):
     assert json.loads(run(repository, "HEAD").stdout)["version"] == 2
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_commit_with_other_pins_gets_its_own_libraries(repository, tmp_path):
     with zipfile.ZipFile(wheel := tmp_path / "click-0-py3-none-any.whl", "w") as archive:
         archive.writestr("click.py", "")

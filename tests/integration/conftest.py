@@ -151,7 +151,7 @@ def _leave_repetitions_to_test_all(items: list[pytest.Item]) -> None:
             and marked.isdisjoint((SandboxMode.KRAFT, "both_kinds"))
             and _function_of(item) in on_kraft
         ):
-            item.add_marker(pytest.mark.matrix)
+            item.add_marker(pytest.mark.extended)
 
 
 def _function_of(item: pytest.Item) -> str:

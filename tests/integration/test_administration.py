@@ -68,7 +68,7 @@ def test_setting_and_deleting_topic_configs_leaves_the_other_overrides_unchanged
     real.client.delete("tuned")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_config_set_and_delete_apply_to_several_topics_at_once(real: Real) -> None:
     before = {
         "several1": {"retention.ms": "3600000"},
@@ -151,7 +151,7 @@ def test_throttled_reassignment_completes_and_removes_its_throttle(real: Real) -
     real.client.delete("moved")
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_running_reassignment_is_listed_and_can_be_cancelled(real: Real) -> None:
     real.client.create("slow", assignment=[[1, 2]])
     real.produce("slow", 30_000, size=1000)

@@ -21,7 +21,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
     return Real.of(cluster, tmp_path)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_topic_can_be_modified_and_then_deleted_in_the_console_by_keyboard(real: Real) -> None:
     name = "keyed"
     real.client.create(name, assignment=[[1, 2]])
@@ -70,7 +70,7 @@ def test_topic_can_be_modified_and_then_deleted_in_the_console_by_keyboard(real:
     assert operations == ["add-partitions", "alter-config", "delete-records", "reassign", "delete-topic"]
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_console_can_elect_leaders_and_reset_a_config_and_cancel_a_reassignment(real: Real) -> None:
     real.client.create("led", assignment=[[1, 2]], settings={"retention.ms": "7200000"})
     real.done("partition", "reassign", "--move", "led:0=2:1", "--execute")
@@ -112,7 +112,7 @@ def test_console_can_elect_leaders_and_reset_a_config_and_cancel_a_reassignment(
     ]  # fmt: skip
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_console_deletes_several_selected_topics_and_can_recreate_one_with_its_configs(real: Real) -> None:
     for name in ("batch.1", "batch.2", "batch.kept"):
         real.client.create(name, 2, 2, settings={"cleanup.policy": "compact"})
@@ -141,7 +141,7 @@ def test_console_deletes_several_selected_topics_and_can_recreate_one_with_its_c
     real.client.wait_for_settings("batch.2", {"cleanup.policy": "compact"})
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_console_can_reset_and_delete_the_offsets_of_a_group_and_then_delete_the_group(real: Real) -> None:
     group = Group(real)
     real.client.create(f"{group.topic}-kept")

@@ -43,7 +43,7 @@ from tests.support.clusters.java_class import ALTER_CONFIG_POLICY, CREATE_TOPIC_
 from tests.support.live import target
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 MODES = pytest.mark.parametrize("mode", KINDS)
 TOPIC = GROUP = "hers"
 ACL_OPTIONS: Final = ("--allow-principal", "User:alice", "--operation", "Read", "--topic", "other")

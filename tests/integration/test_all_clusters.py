@@ -48,7 +48,7 @@ def test_production_cluster_is_locked_against_writes_again_after_switching_away_
         assert terminal.wait_exit() == 0
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_cluster_list_is_reordered_by_severity_as_clusters_fail_and_recover(tmp_path: Path) -> None:
     with three_clusters(tmp_path) as three:
         fail_and_recover(three, tmp_path)

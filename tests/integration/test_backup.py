@@ -50,7 +50,7 @@ from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.kraft,
     pytest.mark.skipif(not shutil.which("kcat"), reason="needs kcat"),
 ]

@@ -23,7 +23,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.timeout(900),
     pytest.mark.skipif(not shutil.which("kcat"), reason="needs kcat"),
 ]

@@ -18,7 +18,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.kraft,
     pytest.mark.skipif(not shutil.which("kcat"), reason="needs kcat"),
 ]

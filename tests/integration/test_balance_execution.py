@@ -37,7 +37,7 @@ from tests.support.clients.ledger import Ledger
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 Assignment = Mapping[tuple[str, int], tuple[int, ...]]
 

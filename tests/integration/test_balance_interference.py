@@ -28,7 +28,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.clients.ledger import Ledger
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 SLOW = ("--throttle", "20k", "--max-moves", "1", "--execute")
 """A pace at which a partition of a few megabytes stays in flight until the test acts."""

@@ -19,7 +19,7 @@ from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.balance_runs import MB, RUN_S, own_cluster, running
 from tests.support.clients.ledger import Ledger
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 DISK_BYTES: Final = 64 * 2**20
 Disks = dict[int, list[Path]]

@@ -30,7 +30,7 @@ from tests.support.programs.watch_process import WatchProcess
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.timeout(1_800),
     pytest.mark.skipif(HAPROXY is None, reason="HAProxy is not installed"),
 ]

@@ -23,7 +23,7 @@ from tests.support.network.slow_link import SlowLink
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.fork_server import ForkServer
 
-pytestmark = [pytest.mark.matrix, pytest.mark.timeout(1_800)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(1_800)]
 
 NETWORK_KINDS = ("broker-isolated", "broker-cut-off", "duplicate-address")
 NETWORK_STEPS = ("check its network", "check its quorum access", "check advertised.listeners")

@@ -23,7 +23,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.job_control import suspend_and_expect_return
 from tests.support.programs.terminal import ROOT, Terminal
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(1500)]
 BUNDLE: Final = "opt/my tools/ktui"
 SCHEMA: Final = {"type": "record", "name": "Order", "fields": [{"name": "cents", "type": "long"}]}
 _ENTER: Final = (

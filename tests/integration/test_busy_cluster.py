@@ -21,7 +21,7 @@ from tests.support.clients.unhealthy_groups import UnhealthyGroups, healthy
 from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded, target
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 MINUTES: Final = float(os.environ.get("KTUI_TEST_BUSY_MINUTES", "30"))
 SORTS: Final = 8

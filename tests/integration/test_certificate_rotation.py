@@ -17,7 +17,7 @@ from tests.integration.rotation import wait_for_output, wait_until_blind, wait_u
 from tests.integration.secured import Secured
 from tests.support.clusters.factory import discard
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.extended]
 CLIENT: Final = CertificateSpec("rotated", ADMIN)
 
 

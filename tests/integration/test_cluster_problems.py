@@ -25,7 +25,7 @@ from tests.support.figures import Report
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 SHORT_PERIOD_S: Final = 2.0
 THROTTLE_RATE: Final = "1"

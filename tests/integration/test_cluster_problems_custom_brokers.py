@@ -26,7 +26,7 @@ from tests.support.figures import Report
 from tests.support.network import remote_network
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 SHORT_PERIOD_S: Final = 2.0
 SPREAD: Final = 4

@@ -23,7 +23,7 @@ from tests.support.network.remote_network import ROOT, RemoteNetwork
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.skipif(remote_network.skip_reason() is not None, reason=str(remote_network.skip_reason())),
 ]
 

@@ -32,7 +32,7 @@ from tests.support.network.non_kafka_servers import Forwarder
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess, Webhook
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 BOTH_MODES: Final = [
     pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode

@@ -30,7 +30,7 @@ from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Seen, Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.extended]
 
 BEFORE: Final = {
     "what broke": 0, "the busy topic": 4, "a record of this morning": 40, "why a group is behind, and its offsets": 20,

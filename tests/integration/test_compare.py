@@ -35,7 +35,7 @@ from tests.support.released_code import commit_or_skip
 from tests.tools.ktui_at import Commit
 from tests.tui.cli.ktui_runner import ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 SEED = int(os.environ.get("KTUI_TEST_SEED", "0"))
 SEARCHES_PER_TOPIC = 4
 ADDRESSES = {SandboxMode.KRAFT: [("-b",)], SandboxMode.ZOOKEEPER: [("-b",), ("-b", "-z"), ("-z",)]}

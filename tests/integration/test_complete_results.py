@@ -25,7 +25,7 @@ from tests.support.clusters.factory import LONG_TIMEOUTS, running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.tui.cli.command_tree import COMMANDS, flags_of
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 GROUPS: Final = [f"group-{number}" for number in range(12)]
 ASSIGNMENT: Final = [[1, 2, 3], [2, 3, 1], [3, 1, 2]]

@@ -18,7 +18,7 @@ from tests.integration.real import ROOT
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.skipif(shutil.which("javac") is None, reason="needs a Java compiler"),
 ]
 

@@ -23,7 +23,7 @@ from tests.integration.ktui_process import run
 from tests.integration.produced_topics import OwnTopic
 from tests.support.tails import TrackingProducer
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.extended]
 
 
 @pytest.fixture(scope="module")

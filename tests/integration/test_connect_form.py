@@ -17,7 +17,7 @@ from ktui.tui.profiles.config import read_config
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 
 @pytest.fixture

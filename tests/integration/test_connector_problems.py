@@ -22,7 +22,7 @@ from tests.support.figures import Report
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.extended]
 
 SLACK_S: Final = 5.0
 """The delay with which a Connect worker records a state change."""

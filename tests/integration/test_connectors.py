@@ -16,7 +16,7 @@ from tests.integration.connect_worker import WithConnect
 from tests.support.clusters.factory import new_sandbox
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.extended]
 
 PLANTED: Final = "planted-7f3a"
 TEXT: Final = "value.converter=org.apache.kafka.connect.storage.StringConverter"
@@ -73,7 +73,7 @@ def test_failed_connector_is_inspected_and_restarted_with_four_keystrokes(
         terminal.wait_for("restarted and")  # the message spans several lines
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_console_shows_connectors_as_running_paused_stopped_or_failed(
     connect: WithConnect, console: Terminal
 ) -> None:
@@ -186,7 +186,7 @@ def test_connector_secrets_appear_in_no_output_or_file(
     assert not [text for text in (*outputs, *kept) if PLANTED in text]
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_connector_list_succeeds_while_one_of_two_connect_workers_hangs(
     connect: WithConnect, console: Terminal
 ) -> None:

@@ -15,7 +15,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.process_costs import resident_mb
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft, pytest.mark.timeout(3600)]
 
 BROKERS = 30
 AT_ONCE = 10

@@ -36,7 +36,7 @@ from tests.support.patience import PATIENCE_S, PROCESS_PATIENCE_S, SERVER_PATIEN
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import WatchProcess, fetch
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(3_600)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(3_600)]
 
 MIN_STEPS: Final = 10
 MAX_FAULTS: Final = 3

@@ -14,7 +14,7 @@ from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper, quorum_leader, wait_until
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 
 class Case(NamedTuple):

@@ -29,7 +29,7 @@ from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.maven import cached_artifact
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft, pytest.mark.timeout(900)]
 
 STORAGE: Final = LockedJar(
     "org.apache.kafka",

@@ -18,7 +18,7 @@ from tests.support.outages.incident import contradictions, is_shown_up
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.production.cluster import production_cluster
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(1_800)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(1_800)]
 
 BROKERS: Final = (1, 2, 3)
 

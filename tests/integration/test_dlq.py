@@ -160,7 +160,7 @@ def test_dlq_redrive_delivers_exactly_once_if_ktui_is_killed_at_any_step_and_run
     assert len(read_all(servers, target, "read_uncommitted")) == len(due) + 2 * 200
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_dlq_redrive_delivers_ten_thousand_records_exactly_once_if_ktui_is_killed_five_times(
     real: Real, new_topic: NewTopic
 ) -> None:
@@ -194,7 +194,7 @@ def test_dlq_redrive_delivers_ten_thousand_records_exactly_once_if_ktui_is_kille
     assert [(one["count"], one["sent_back"]) for one in causes] == [(8_000, 8_000), (2_000, 2_000)]
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_dlq_redrive_rehashes_record_keys_if_the_destination_topic_has_gained_partitions(
     real: Real, new_topic: NewTopic
 ) -> None:
@@ -238,7 +238,7 @@ def test_dlq_redrive_requires_an_explicit_destination_if_headers_name_several_so
     ]
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_dlq_redrive_uses_the_original_partitions_if_the_partition_count_is_unchanged(
     real: Real, new_topic: NewTopic
 ) -> None:
@@ -261,7 +261,7 @@ def test_dlq_redrive_uses_the_original_partitions_if_the_partition_count_is_unch
     assert {one.key: one.partition for one in again} == {one.key: one.partition for one in failed}
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_dlq_redrive_stops_if_another_user_has_sent_the_records(
     real: Real, new_topic: NewTopic, tmp_path: Path
 ) -> None:
@@ -283,7 +283,7 @@ def test_dlq_redrive_stops_if_another_user_has_sent_the_records(
     assert len(read_all(real.cluster.bootstrap_servers, target, "read_committed")) == 30
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_dlq_redrive_requires_the_resend_option_if_the_records_were_already_sent_elsewhere(
     real: Real, new_topic: NewTopic
 ) -> None:
@@ -304,7 +304,7 @@ def test_dlq_redrive_requires_the_resend_option_if_the_records_were_already_sent
     assert (cause["sent_back"], cause["sent_to"]) == (8, {scratch: 8, target: 8})
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_dlq_redrive_in_the_console_stops_midway_when_escape_is_pressed(
     real: Real, new_topic: NewTopic
 ) -> None:

@@ -29,7 +29,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.clients.share_and_streams_members import ShareMember
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 TRACE: Final = ("traceparent", b"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
 
 

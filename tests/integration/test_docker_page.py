@@ -20,7 +20,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.code_blocks import blocks
 from tests.tui.cli.ktui_runner import ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft]
 
 
 def test_documented_docker_compose_file_configures_a_reachable_broker(tmp_path: Path) -> None:

@@ -25,7 +25,7 @@ from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 
 def unique(topic: str) -> str:

@@ -19,7 +19,7 @@ from tests.integration.upgrading import running
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft, pytest.mark.timeout(900)]
 
 ELECT = ("partition", "elect", "--unclean")
 STOP = FaultAction.STOP

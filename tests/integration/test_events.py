@@ -56,14 +56,14 @@ def matches_event(topic: str, kind: str) -> Callable[[Document], bool]:
     return lambda line: line.get("topic") == topic and line["kind"] == kind
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_events_command_reports_a_broker_failure_before_the_resulting_partition_changes(
     healed: Sandbox,
 ) -> None:
     check_cause_comes_first(healed)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_events_from_the_metadata_log_report_a_broker_failure_before_the_partition_changes(
     healed: Sandbox,

@@ -21,7 +21,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.sample_files import PASSWORD, SAMPLES, kafka_opts, write_samples
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 WITH_ADDRESS: Final = ("client.properties", "kcat.conf", "application-flat.yml")
 WITHOUT_ADDRESS: Final = ("provider-env.properties", "provider-file.properties", "nojaas.properties")
 CAUSES: Final = {

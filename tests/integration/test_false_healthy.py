@@ -19,7 +19,7 @@ from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.tui.cli.ktui_runner import ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 KAFKA_DEFAULTS = {"offsets.topic.replication.factor": "3", "transaction.state.log.replication.factor": "3"}
 

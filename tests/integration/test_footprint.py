@@ -24,7 +24,7 @@ from tests.support.network.zookeeper_gate import zookeeper_gate
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.team import CONCURRENT_STARTS, TEAM_SIZE, Team
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 HANDLERS: Final = 8
 """Kafka's default for `num.io.threads`."""

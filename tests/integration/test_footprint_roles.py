@@ -35,7 +35,7 @@ from tests.support.programs.team import age_files
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import WatchProcess
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(900)]
 
 HANDLERS: Final = 16
 """Enough to keep serving after the outages that ktui cannot detect."""

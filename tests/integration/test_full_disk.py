@@ -20,7 +20,7 @@ from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.extended]
 
 DISK_BYTES: Final = 400 << 20
 _MOUNT: Final = f'mount -t tmpfs -o size={DISK_BYTES} none "$0" && echo ready && exec sleep 600'

@@ -106,7 +106,7 @@ def lose_broker_3(cluster: Sandbox, sick: ExpectedCause) -> None:
     )
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.parametrize("turn", range(TURNS))
 def test_lag_diagnosis_names_the_right_cause_for_each_kind_of_unhealthy_consumer_group(
     healed: Sandbox, tmp_path: Path, turn: int
@@ -131,7 +131,7 @@ def test_lag_diagnosis_names_the_right_cause_for_each_kind_of_unhealthy_consumer
         healed.up()
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_lag_diagnosis_detects_stuck_or_killed_consumers_and_imminent_record_loss(
     cluster: Sandbox,
 ) -> None:
@@ -142,7 +142,7 @@ def test_lag_diagnosis_detects_stuck_or_killed_consumers_and_imminent_record_los
         assert misdiagnoses(made, cluster.bootstrap_servers) == []
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_lag_diagnosis_finds_no_problem_in_healthy_consumer_groups(cluster: Sandbox) -> None:
     kinds = kinds_of(cluster)
     with UnhealthyGroups(cluster.bootstrap_servers) as groups, ThreadPoolExecutor(AT_ONCE) as pool:

@@ -62,7 +62,7 @@ def test_group_reset_past_the_end_needs_the_group_name(group: Group) -> None:
     assert group.offsets() == {0: 10, 1: 10}
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_loop_of_resets_needs_no_confirmation(group: Group) -> None:
     for _ in range(12):
         group.real.done("group", "reset", group.name, "--to-earliest", "--execute")
@@ -70,7 +70,7 @@ def test_loop_of_resets_needs_no_confirmation(group: Group) -> None:
     assert group.offsets() == {0: 1, 1: 1}
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_group_changes_are_refused_while_a_member_is_active(group: Group) -> None:
     consumer = group.consumer()
     try:
@@ -87,7 +87,7 @@ def test_group_changes_are_refused_while_a_member_is_active(group: Group) -> Non
         consumer.close()
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_group_delete_is_refused_unless_confirmed_with_the_group_name(group: Group) -> None:
     real = group.real
     assert "was not confirmed" in real.refused(3, "group", "delete", group.name)
@@ -108,7 +108,7 @@ def test_group_delete_removes_the_consumer_group(group: Group) -> None:
     assert not group.exists()
 
 
-@pytest.mark.thorough_except("combined-words4-*")
+@pytest.mark.extended(unless=["combined-words4-*"])
 @pytest.mark.parametrize(
     ("words", "code", "message"),
     [

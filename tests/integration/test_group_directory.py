@@ -24,7 +24,7 @@ from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(900)]
 TOPIC: Final = "team-orders"
 GROUP: Final = "team-billing"
 Run = Callable[..., subprocess.CompletedProcess[str]]

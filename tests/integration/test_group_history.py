@@ -116,7 +116,7 @@ def test_group_history_lists_every_commit_of_a_group_in_order(real: Real, group:
     assert [commit.offset for commit in past.commits["read", 0]] == [3, 4, 9]
 
 
-@pytest.mark.thorough_except("kraft-classic")
+@pytest.mark.extended(unless=["kraft-classic"])
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
 def test_lag_in_the_group_history_matches_the_lag_that_the_consumer_measured_at_the_time(
     real: Real, mode: SandboxMode, protocol: str
@@ -195,7 +195,7 @@ def test_group_history_does_not_count_transaction_markers_or_deleted_records_as_
     assert (read_up.points[-1].lags, read_up.behind) == ({(topic, 0): 0}, ())
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_group_history_reports_static_member_restarts_and_protocol_changes(
     real: Real, mode: SandboxMode
 ) -> None:
@@ -223,7 +223,7 @@ def test_group_history_reports_static_member_restarts_and_protocol_changes(
         assert GroupEventKind.DELETED not in {kind for kind, _ in changed}
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_group_history_finds_all_commits_that_compaction_has_kept(real: Real) -> None:
     group = f"compacted-{uuid4()}"
     consumer = consumer_of(real, group)

@@ -90,7 +90,7 @@ def test_group_reset_restores_previously_exported_offsets_from_a_csv_file(
     assert group.offsets() == {0: 3, 1: 2}
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_ktui_and_the_kafka_consumer_groups_tool_read_each_others_exported_offset_files(
     group: Group, tmp_path: Path
 ) -> None:

@@ -26,7 +26,7 @@ from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 DOZENS: Final = 30
 SLACK_S: Final = 15.0

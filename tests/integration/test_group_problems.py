@@ -90,7 +90,7 @@ def commit(servers: str, name: str, *offsets: int) -> None:
         consumer.close()
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_lagging_group_is_reported_as_critical_after_its_last_consumer_leaves(
     cluster: Sandbox, latest_state: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -116,7 +116,7 @@ def test_lagging_group_is_reported_as_critical_after_its_last_consumer_leaves(
         wait_until(lambda: not is_critical(), SERVER_PATIENCE_S, "its consumer is back")
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_group_time_lag_is_a_lower_bound_if_the_unread_records_have_future_timestamps(
     cluster: Sandbox, latest_state: Callable[[], ClusterState]
 ) -> None:
@@ -138,7 +138,7 @@ def test_group_time_lag_is_a_lower_bound_if_the_unread_records_have_future_times
         assert (detail.lag, detail.status, detail.is_behind_at_least) == (3, LagStatus.STOPPED, True)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_group_is_reported_as_off_by_one_if_it_commits_the_last_read_offset_instead_of_the_next(
     cluster: Sandbox, feed: Feed, latest_state: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -27,7 +27,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.share_and_streams_members import ShareMember, StreamsMember
 from tests.support.clusters.factory import discard
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 kraft = pytest.mark.kraft
 
 RECORDS: Final = 10

@@ -25,7 +25,7 @@ from tests.integration.single_node import single_node
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.share_and_streams_members import ShareMember, StreamsMember
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft]
 PROPERTIES = {
     "share.coordinator.state.topic.num.partitions": "1",
     "share.coordinator.state.topic.replication.factor": "1",

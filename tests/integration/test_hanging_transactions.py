@@ -48,7 +48,7 @@ from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.live import Live
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 OFFSETS: Final = "__consumer_offsets"
 STATE: Final = "__transaction_state"

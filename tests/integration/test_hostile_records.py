@@ -112,7 +112,7 @@ def test_control_characters_in_records_never_reach_the_terminal(
     assert b"owned" in data
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_tail_screen_shows_only_the_remaining_records_after_older_records_are_deleted(
     cluster: Sandbox, new_topic: Topics, tmp_path: Path
 ) -> None:

@@ -13,7 +13,7 @@ from tests.support.clients.independent import Librdkafka
 from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 
 @pytest.mark.parametrize("mode", KINDS)

@@ -19,7 +19,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.tui.application.interruptions import SIGNALS, WAYS, leave, report_contains
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft]
 
 
 @pytest.fixture(scope="module")

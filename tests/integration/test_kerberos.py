@@ -32,7 +32,7 @@ from tests.support.programs.terminal import Terminal, ktui
 pytestmark = [
     pytest.mark.integration,
     pytest.mark.kraft,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.skipif(not kdc.is_installed(), reason="MIT Kerberos's KDC is not on this machine"),
 ]
 MODULE: Final = "com.sun.security.auth.module.Krb5LoginModule required"

@@ -11,7 +11,7 @@ import pytest
 from tests.support.clusters.compatible import build_kfake, kfake
 from tests.support.programs.tour import GROUP, RECORDS, Shell, visit_every_screen
 
-pytestmark = pytest.mark.matrix
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 
 class Variant(NamedTuple):

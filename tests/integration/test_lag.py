@@ -105,7 +105,7 @@ def test_lag_and_lost_record_count_are_accurate_after_unread_records_are_deleted
     assert now - document["behind_s"] == pytest.approx(now - ages[1], abs=30)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_group_has_no_lag_if_only_a_transaction_marker_follows_its_committed_offset(
     cluster: Sandbox, topic: str
 ) -> None:

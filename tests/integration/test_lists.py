@@ -103,7 +103,7 @@ def test_lists_agree_with_kcat_on_a_healthy_cluster(healed: Sandbox, topic: str)
     assert [each["error"] for each in broker["log_dirs"]] == [None]
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.both_kinds
 def test_lists_agree_with_kcat_while_a_broker_is_down(topic: str, healed: Sandbox) -> None:
     healed.inject_fault(FaultAction.KILL, "broker-2")

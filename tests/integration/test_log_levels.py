@@ -17,7 +17,7 @@ from tests.integration.single_node import SingleNode, single_node
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 PARENT: Final = "kafka"
 LOGGER: Final = "kafka.server.ReplicaManager"

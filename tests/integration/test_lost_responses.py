@@ -18,7 +18,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.network.cutting_proxy import CuttingProxy
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 KINDS: Final = [
     pytest.param(SandboxMode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
     pytest.param(SandboxMode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),

@@ -14,7 +14,7 @@ import pytest
 
 from tests.support.programs.terminal import ROOT
 
-pytestmark = [pytest.mark.matrix, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(1500)]
 TESTS: Final = (
     "tests/adapters/records/decoding",
     # It compares with the newest confluent-kafka, which does not install beside the lowest versions.

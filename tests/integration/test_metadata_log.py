@@ -81,7 +81,7 @@ def test_state_read_from_the_metadata_log_matches_broker_metadata_after_topic_ch
             )
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_state_read_from_the_metadata_log_stays_correct_after_a_broker_and_a_controller_die(
     healed: Sandbox, work: LogWorkload
 ) -> None:
@@ -117,7 +117,7 @@ def test_ktui_does_not_appear_as_a_quorum_observer_while_reading_the_metadata_lo
         assert {replica.id for replica in seen.quorum.voters} == {101, 102, 103}
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_ktui_falls_back_from_the_metadata_log_to_polling_brokers_while_the_quorum_is_lost(
     healed: Sandbox, work: LogWorkload
 ) -> None:
@@ -148,7 +148,7 @@ def test_ktui_falls_back_from_the_metadata_log_to_polling_brokers_while_the_quor
     assert len(set(batches)) == len(batches)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_topic_is_not_shown_if_the_quorum_leader_dies_before_committing_its_creation(healed: Sandbox) -> None:
     """Two of three controllers hang. The leader appends and dies, and its successor lacks those records."""
     with Live(log_target(healed)) as live:

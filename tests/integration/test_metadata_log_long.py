@@ -25,7 +25,7 @@ from tests.support.clusters.factory import running_sandbox
 from tests.support.clusters.log_workload import LogWorkload
 from tests.support.live import Live
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.extended, pytest.mark.timeout(900)]
 
 VERSIONS: Final = ("4.4", "3.9")
 FREQUENT_SNAPSHOTS: Final = {

@@ -22,7 +22,7 @@ from tests.support.clusters.migration import migrate
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.matrix, pytest.mark.zookeeper]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.zookeeper]
 
 TAKE_OVER_S = 90.0
 

@@ -24,7 +24,7 @@ from tests.support.programs.watch_process import free_port
 pytestmark = [
     pytest.mark.integration,
     pytest.mark.kraft,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.timeout(1_200),
     pytest.mark.skipif(shutil.which("java") is None, reason="needs Java"),
 ]

@@ -17,7 +17,7 @@ from tests.support.clusters.mirror_maker import mirror_maker, one_broker, try_co
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.extended]
 
 
 @pytest.fixture

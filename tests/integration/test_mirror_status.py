@@ -34,7 +34,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.timeout(1_200),
     pytest.mark.skipif(shutil.which("java") is None, reason="needs Java"),
 ]

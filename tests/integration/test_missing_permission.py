@@ -205,7 +205,7 @@ def set_quota(sandbox: Sandbox, user: str, bytes_per_s: float) -> None:
     assert [one.error_code.name for one in answer.entries] == ["none"]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_acls_can_be_created_and_deleted_in_the_console(guarded: Sandbox) -> None:
     with Terminal(
         ktui("-b", guarded.bootstrap_servers, "--topic", GUARDED), columns=120, rows=34

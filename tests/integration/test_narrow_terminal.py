@@ -16,7 +16,7 @@ from tests.support.production.commands import COMMANDS, LIVE_GROUP, cluster, res
 from tests.support.production.workload import Workload
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 WITHOUT_TABLES = (
     "completion", "connector describe", "connector validate", "demo", "events", "help", "produce", "record", "replay",
     "sandbox", "schema check", "schema diff", "schema show", "serve", "topic backup", "topic export", "watch",

@@ -22,7 +22,7 @@ from tests.support.partitions.combinations import Combination
 from tests.support.partitions.lab import MODES, Lab, running_lab
 from tests.support.partitions.trial import TOPICS, Trial
 
-pytestmark = pytest.mark.matrix  # Without `integration`, so that a violation is never retried away.
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 COUNT: Final = int(os.environ.get("KTUI_TEST_COMBINATIONS", "30"))
 

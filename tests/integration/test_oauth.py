@@ -26,7 +26,7 @@ from tests.support.clusters.factory import discard
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.extended]
 PACKAGE: Final = "org.apache.kafka.common.security.oauthbearer"
 LISTENER: Final = "SHORT"
 

@@ -24,7 +24,7 @@ from tests.support.clients.unhealthy_groups import Transaction
 from tests.support.clusters.factory import discard
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 ABORT: Final = "ktui transaction abort"
 TIMEOUT: Final = timedelta(minutes=10)

@@ -22,7 +22,7 @@ from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.skips import skip_inapplicable
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 MIN_ISR = "min.insync.replicas"
 UNCLEAN = "unclean.leader.election.enable"

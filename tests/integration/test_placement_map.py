@@ -18,7 +18,7 @@ from tests.support.clients.independent import Librdkafka, ObservedCluster, Obser
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft, pytest.mark.timeout(600)]
 
 BROKERS = (1, 2, 3)
 VICTIM = 2

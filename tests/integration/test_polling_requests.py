@@ -38,7 +38,7 @@ async def test_loading_the_cluster_state_sends_at_most_one_full_metadata_request
     assert 1 <= whole <= 1 + ticks
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_idle_console_sends_only_a_few_small_requests_per_second(cluster: Sandbox) -> None:
     client = Librdkafka(cluster.bootstrap_servers)
     client.create("questions-idle", 6, 3)

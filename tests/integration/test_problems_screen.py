@@ -85,7 +85,7 @@ def test_killed_broker_is_reported_as_critical_if_it_leaves_partitions_offline(
     assert not watcher.status()
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_problem_list_shows_only_cluster_unreachable_after_all_brokers_die(
     watcher: Watcher, alone: str
 ) -> None:
@@ -106,7 +106,7 @@ def test_problem_list_shows_only_cluster_unreachable_after_all_brokers_die(
     watcher.wait_for("all are back", lambda view: view.is_healthy)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_losing_one_of_three_controllers_is_a_warning_and_losing_two_is_critical(
     watcher: Watcher, alone: str
@@ -136,7 +136,7 @@ def test_losing_one_of_three_controllers_is_a_warning_and_losing_two_is_critical
     watcher.wait("the controllers are back")
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.zookeeper
 def test_zookeeper_outage_is_critical_in_an_open_console_even_though_producers_can_still_write(
     healed: Sandbox, new_topic: Callable[..., str], tmp_path: Path, report: Report
@@ -155,7 +155,7 @@ def test_zookeeper_outage_is_critical_in_an_open_console_even_though_producers_c
         watcher.wait("ZooKeeper is back")
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_status_suggests_the_lag_diagnosis_command_for_a_group_that_is_stuck_on_a_record(
     watcher: Watcher,
 ) -> None:
@@ -169,7 +169,7 @@ def test_status_suggests_the_lag_diagnosis_command_for_a_group_that_is_stuck_on_
     watcher.wait("the group is gone")
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_leftover_replication_throttle_is_reported_as_a_warning_until_removed(
     watcher: Watcher, monkeypatch: pytest.MonkeyPatch
 ) -> None:

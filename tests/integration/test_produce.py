@@ -71,7 +71,7 @@ def test_produce_assigns_keys_to_the_same_partitions_as_the_java_producer(own_to
     assert {s.key: s.partition for s in read_topic(own_topic.cluster.bootstrap_servers, theirs)} == mine
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_producing_from_json_preserves_keys_and_values_that_are_null_or_empty_or_binary(
     own_topic: OwnTopic,
 ) -> None:
@@ -97,7 +97,7 @@ def test_producing_from_json_preserves_keys_and_values_that_are_null_or_empty_or
     ]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_produce_fails_with_a_specific_message_for_each_kind_of_invalid_input(
     own_topic: OwnTopic,
 ) -> None:
@@ -124,7 +124,7 @@ def test_produce_fails_with_a_specific_message_for_each_kind_of_invalid_input(
     ]  # fmt: skip
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_produce_keeps_batches_within_a_small_max_message_bytes(own_topic: OwnTopic) -> None:
     """Five records would just fill a batch, and incompressible data grows when it is compressed."""
@@ -138,7 +138,7 @@ def test_produce_keeps_batches_within_a_small_max_message_bytes(own_topic: OwnTo
     assert len(read_topic(own_topic.cluster.bootstrap_servers, small)) == 50
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_produce_writes_each_line_as_soon_as_it_arrives(own_topic: OwnTopic) -> None:
     command, env = own_topic.command("produce", own_topic.topic)
@@ -152,7 +152,7 @@ def test_produce_writes_each_line_as_soon_as_it_arrives(own_topic: OwnTopic) -> 
         assert running.wait(SERVER_PATIENCE_S) == 0
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_produce_reports_how_many_records_it_wrote_even_if_interrupted_or_stdout_fails(
     own_topic: OwnTopic,
@@ -182,7 +182,7 @@ def test_produce_reports_how_many_records_it_wrote_even_if_interrupted_or_stdout
     assert f"Wrote 1 record to {own_topic.topic}.".encode() in done.stderr
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_produce_neither_loses_nor_duplicates_records_when_a_broker_dies(
     healed: Sandbox, tmp_path: Path

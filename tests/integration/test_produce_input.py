@@ -24,7 +24,7 @@ from tests.support.random_text import random_text
 pytestmark = [pytest.mark.integration, pytest.mark.kraft]
 
 DOCUMENT = '{\n  "id": 1\n}'
-SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in (1, 2))]
+SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.extended) for seed in (1, 2))]
 
 
 @pytest.fixture
@@ -99,7 +99,7 @@ def test_form_writes_pasted_text_unchanged_and_the_filter_finds_only_that_key(
     [
         ("\x03", 130),
         *(
-            pytest.param(number, 128 + number, marks=pytest.mark.thorough)
+            pytest.param(number, 128 + number, marks=pytest.mark.extended)
             for number in (signal.SIGTERM, signal.SIGHUP)
         ),
     ],
@@ -125,7 +125,7 @@ def test_line_that_the_terminal_cut_before_produce_started_is_refused(topic: Own
 
 
 @pytest.mark.parametrize(
-    ("keys", "code", "count"), [("y\r", 3, 0), pytest.param("{}\r", 0, 4, marks=pytest.mark.thorough)]
+    ("keys", "code", "count"), [("y\r", 3, 0), pytest.param("{}\r", 0, 4, marks=pytest.mark.extended)]
 )
 def test_indented_json_gets_a_question_that_the_paste_cannot_answer(
     topic: OwnTopic, keys: str, code: int, count: int
@@ -152,7 +152,7 @@ def test_single_record_keeps_the_whole_input_and_a_schema_needs_confirmation(
     assert [stored.value for stored in topic.read()] == [data]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_form_writes_plain_text_to_a_topic_with_a_schema_only_when_sent_again(topic: OwnTopic) -> None:
     words = ("--screen", "tail", "--topic", topic.topic, "--schema-registry")
     with StubRegistry() as registry, start(topic, *words, registry.url) as terminal:

@@ -23,7 +23,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 NewTopic = Callable[..., str]
 HOUR_MS: Final = 3_600_000
 LARGE: Final = b'{"line": "the same again"}' * 60_000

@@ -20,7 +20,7 @@ def real(cluster, tmp_path, monkeypatch) -> Real:
     return Real.of(cluster, tmp_path)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.both_kinds
 def test_second_run_changes_nothing_and_a_dry_run_rejects_misspellings(real: Real) -> None:
     *names, planned = (f"provisioned-{uuid4().hex[:8]}" for _ in range(11))

@@ -21,7 +21,7 @@ def wait_for(live: Live, fact: Callable[[ProblemsSnapshot], object], within_s: f
     return live.feed.cluster_state.problems
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_problem_list_names_the_dead_controllers_while_the_quorum_is_lost(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
@@ -47,7 +47,7 @@ def test_problem_list_names_the_dead_controllers_while_the_quorum_is_lost(healed
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.zookeeper
 def test_problem_list_reports_a_zookeeper_outage_until_the_server_is_restarted(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:

@@ -61,7 +61,7 @@ def test_quotas_are_listed_after_being_set_and_disappear_after_being_deleted(rea
     assert listed(real) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_quotas_can_be_set_and_deleted_for_the_default_user_and_for_an_ip_address(real: Real) -> None:
     real.done("quota", "set", "--user-defaults", "--producer-rate", "50M")
     real.done("quota", "set", "--ip", "10.1.2.3", "--connection-rate", "50")
@@ -75,7 +75,7 @@ def test_quotas_can_be_set_and_deleted_for_the_default_user_and_for_an_ip_addres
     assert listed(real) == []
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_broker_throttles_a_producer_after_quota_set_limits_its_byte_rate(real: Real) -> None:
     real.client.create("held", 1, 1)
     throttled: list[float] = []
@@ -94,7 +94,7 @@ def test_broker_throttles_a_producer_after_quota_set_limits_its_byte_rate(real: 
     real.client.delete("held")
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.parametrize("size", [100, 200_000], ids=["within-quota", "over-quota"])
 def test_commands_that_read_records_report_throttling_if_a_batch_exceeds_the_consumer_quota(
     real: Real, new_topic: Callable[..., str], size: int

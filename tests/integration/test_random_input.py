@@ -74,7 +74,7 @@ def test_console_survives_brief_random_input_on_every_screen(cluster, new_topic,
     assert play(cluster, new_topic(3), tmp_path / "home", seed=0, actions=170, applies_changes=False)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("seed", range(LONG_RUNS), ids="seed{}".format)
 def test_console_survives_long_random_input_with_real_changes(seed, tmp_path):

@@ -89,7 +89,7 @@ def test_message_rate_samples_add_up_to_the_number_of_records_produced(
         assert 0 < (found.topics[name].messages_per_s or 0) < 3 * rate
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_measured_message_rates_match_the_actual_rates_of_steady_producers(
     cluster: Sandbox, names: Mapping[str, str]
 ) -> None:
@@ -170,7 +170,7 @@ def _has_the_steps(
     assert set(after) == {0.0}, numbers
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_message_rate_history_has_gaps_only_for_topics_led_by_a_hung_or_killed_broker(
     healed: Sandbox, names: Mapping[str, str]
 ) -> None:
@@ -238,7 +238,7 @@ def _kill(healed: Sandbox, live: Watched, name: str, single: str) -> None:
     assert counted(rates.tiers[0], rates.slots[name]) <= (1 + TOLERANCE) * written + RECORDS, "no spike"
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_message_rate_neither_spikes_nor_goes_negative_after_record_deletion_or_topic_recreation(
     cluster: Sandbox,
 ) -> None:
@@ -268,7 +268,7 @@ def test_message_rate_neither_spikes_nor_goes_negative_after_record_deletion_or_
     client.delete(name)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_log_compaction_does_not_affect_message_rates(cluster: Sandbox) -> None:
     name = f"compacted-{uuid4().hex[:8]}"
     client = Librdkafka(cluster.bootstrap_servers)

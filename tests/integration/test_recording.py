@@ -122,7 +122,7 @@ def set_secrets(sandbox: Sandbox, mark: str = "") -> None:
         altered.result(SERVER_PATIENCE_S)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_recording_stays_intact_if_the_recorder_is_killed(healed: Sandbox, tmp_path: Path) -> None:
     client = plant(healed, tmp_path)
     path = tmp_path / "real.ktui"
@@ -231,7 +231,7 @@ def test_replaying_metadata_log_files_from_disk_reproduces_the_current_cluster_s
             until(is_the_same)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_recording_matches_the_live_state_after_two_minutes_of_faults(
     healed: Sandbox, cluster_recorder: Recorder
 ) -> None:

@@ -35,7 +35,7 @@ from tests.support.live import Live, is_fully_loaded
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.recorder import Recorder, end_of, recording
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 MINUTES: Final = float(os.environ.get("KTUI_TEST_RECORD_MINUTES", "60"))
 """How long test-all injects faults. Some past bugs appeared only after half an hour."""

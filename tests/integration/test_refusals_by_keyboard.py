@@ -20,7 +20,7 @@ from tests.integration.topic_checks import try_create_topic
 from tests.support.clients.independent import PlainZooKeeper, wait_until
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 CLUSTER: Final = "till"
 """The name of the profile."""

@@ -23,7 +23,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import WatchProcess
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(1_200)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(1_200)]
 
 RUN_S: Final = 300.0
 DROP_AFTER_S: Final = 90.0

@@ -21,7 +21,7 @@ from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 LOOP: Final = re.compile(r"^    (for b in 1 2 3; do\n(?: {8}.+\n)+    done)$", re.MULTILINE)
 NAIVE: Final = "for b in 1 2 3; do restart $b; done"

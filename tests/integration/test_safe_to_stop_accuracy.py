@@ -20,7 +20,7 @@ from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 SEED: Final = 20_261_223
 TOPICS: Final = 30

@@ -21,7 +21,7 @@ from tests.support.clusters.migration import migrate
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 
 @contextmanager

@@ -30,7 +30,7 @@ from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(3_600)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(3_600)]
 
 VERDICTS: Final = 15
 VERDICTS_PER_ROUND: Final = 3

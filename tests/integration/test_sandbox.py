@@ -64,7 +64,7 @@ def test_sandbox_nodes_listen_only_on_loopback(cluster: Sandbox) -> None:
         assert [address.port for address in listening] == [node.port]
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_injecting_faults_into_one_sandbox_broker_does_not_restart_other_nodes(
     healed: Sandbox,
 ) -> None:
@@ -90,7 +90,7 @@ def test_injecting_faults_into_one_sandbox_broker_does_not_restart_other_nodes(
     assert [name for name in after if after[name] != before[name]] == ["broker-3"]
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_sandbox_can_restart_a_killed_or_stopped_node_that_stores_the_cluster_metadata(
     healed: Sandbox,
 ) -> None:

@@ -72,7 +72,7 @@ def folder(tmp_path: Path) -> Iterator[Path]:
         processes.kill(process)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.parametrize("mode", KINDS)
 def test_sandbox_keeps_its_topics_after_being_stopped_and_started_again(
     mode: SandboxMode, folder: Path
@@ -93,7 +93,7 @@ def test_sandbox_keeps_its_topics_after_being_stopped_and_started_again(
     assert not folder.exists()
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.parametrize(("mode", "said"), [
     pytest.param(SandboxMode.KRAFT, "num.io.threads", marks=pytest.mark.kraft),
     pytest.param(SandboxMode.ZOOKEEPER, "broker-1 exited during startup", marks=pytest.mark.zookeeper),
@@ -110,7 +110,7 @@ def test_sandbox_up_reports_the_kafka_error_if_a_node_fails_to_start(
     sandbox.down()
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.parametrize("mode", KINDS)
 def test_sandbox_servers_exit_when_the_process_that_started_them_is_killed(
     mode: SandboxMode, folder: Path
@@ -122,7 +122,7 @@ def test_sandbox_servers_exit_when_the_process_that_started_them_is_killed(
         wait_for(lambda: not running_in(folder))
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_sandbox_status_finds_orphaned_servers_and_offers_to_stop_them(folder: Path) -> None:
     leave_orphans(SandboxMode.KRAFT, folder)
@@ -138,7 +138,7 @@ def test_sandbox_status_finds_orphaned_servers_and_offers_to_stop_them(folder: P
         assert len(running_in(folder)) == left
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.zookeeper
 def test_sandbox_up_reuses_servers_left_running_by_an_earlier_ktui_process(folder: Path) -> None:
     leave_orphans(SandboxMode.ZOOKEEPER, folder)
@@ -162,7 +162,7 @@ def leave_orphans(mode: SandboxMode, folder: Path) -> None:
     assert Sandbox.at(folder).status().is_orphaned
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_sandbox_down_stops_servers_even_without_the_state_file(folder: Path) -> None:
     sandbox = small(SandboxMode.KRAFT, folder)
@@ -184,7 +184,7 @@ def test_sandbox_command_prints_the_cluster_status_and_shuts_down_if_there_is_no
     assert running_in(state / "ktui" / "sandbox" / "zookeeper") == []
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.zookeeper
 @pytest.mark.parametrize("end", ["left", "console killed", "terminal lost"])
 def test_sandbox_servers_stop_regardless_of_how_the_console_exits(end: str, folder: Path) -> None:
@@ -204,7 +204,7 @@ def test_sandbox_servers_stop_regardless_of_how_the_console_exits(end: str, fold
         wait_for(lambda: not running_in(folder))
 
 
-@pytest.mark.thorough_except("15")
+@pytest.mark.extended(unless=["15"])
 @pytest.mark.kraft
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
 def test_no_server_is_left_running_if_a_signal_interrupts_sandbox_startup(
@@ -224,7 +224,7 @@ def test_no_server_is_left_running_if_a_signal_interrupts_sandbox_startup(
     assert running_in(folder) == []
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_sandbox_uses_the_packaged_java_runtime_if_no_system_java_is_found(
     folder: Path, tmp_path: Path

@@ -19,7 +19,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.measured_runs import measure
 from tests.support.programs.terminal import ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 TOPICS: Final = [f"t{number}" for number in range(5)]
 PARTITIONS: Final = list(product(TOPICS, range(100)))

@@ -17,7 +17,7 @@ from tests.support.programs.process_costs import resident_mb
 from tests.support.programs.terminal import Terminal, ktui
 from tests.tui.clusters.known_clusters import profile
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 TOPICS = 2_000
 

@@ -17,7 +17,7 @@ from tests.support.programs.measured_runs import measure
 from tests.support.programs.process_costs import resident_mb
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 RECORDS = 500_000
 KEYS = 2_000_000

@@ -14,7 +14,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.measured_runs import measure
 from tests.support.programs.terminal import ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 TOPICS = 10_000
 BATCH = 500

@@ -18,7 +18,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui
 from tests.support.tails import TrackingProducer
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft]
 
 ITEM = {"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}
 UNTIL = {"name": "until", "type": {"type": "int", "logicalType": "date"}}

@@ -95,7 +95,7 @@ def test_search_is_reported_as_incomplete_if_an_open_transaction_blocks_later_re
     assert (summary["no_match_in"], summary["held_back"], summary["complete"]) == ([first], 2, False)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_multi_topic_search_in_follow_mode_prints_new_matches_until_interrupted(
     cluster: Sandbox, steps: list[str]
 ) -> None:
@@ -119,7 +119,7 @@ def test_multi_topic_search_in_follow_mode_prints_new_matches_until_interrupted(
     )
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_multi_topic_search_prints_the_matches_found_so_far_when_interrupted(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:

@@ -29,7 +29,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
-MATRIX = pytest.mark.matrix
+EXTENDED = pytest.mark.extended
 
 TLS: Final = "security.protocol=SSL"
 SASL_TLS: Final = "security.protocol=SASL_SSL"
@@ -47,7 +47,7 @@ PAUSE_S: Final = 0.5
 """Multiplied by the number of records, this outlasts three sessions of three seconds."""
 
 
-@MATRIX
+@EXTENDED
 @pytest.mark.parametrize("way", WAYS)
 def test_topic_and_record_commands_succeed_with_every_authentication_method(
     secured: Secured, way: str
@@ -55,7 +55,7 @@ def test_topic_and_record_commands_succeed_with_every_authentication_method(
     check_main_features(secured, WAYS[way], secured.way(way), f"by-{way}")
 
 
-@MATRIX
+@EXTENDED
 def test_topic_and_record_commands_succeed_with_scram_over_sasl_plaintext(secured: Secured) -> None:
     config = secured.changed("scram-sha-512", (SASL_TLS, "security.protocol=SASL_PLAINTEXT"))
     check_main_features(secured, "SCRAM", config, "by-scram-alone")
@@ -173,10 +173,10 @@ def failures() -> dict[str, Failure]:
 SHORT_CHOICE: Final = ("expired", "host-name", "client-expired")
 
 
-@pytest.mark.thorough_except("kraft-expired")
+@pytest.mark.extended(unless=["kraft-expired"])
 @pytest.mark.parametrize(
     "which",
-    [pytest.param(which, marks=[] if which in SHORT_CHOICE else [MATRIX], id=which) for which in failures()],
+    [pytest.param(which, marks=[] if which in SHORT_CHOICE else [EXTENDED], id=which) for which in failures()],
 )
 def test_connection_error_names_the_failed_step_and_a_fix(secured: Secured, which: str) -> None:
     failure = failures()[which]
@@ -186,7 +186,7 @@ def test_connection_error_names_the_failed_step_and_a_fix(secured: Secured, whic
     assert secured.at(failure.listener) in refusal
 
 
-@MATRIX
+@EXTENDED
 @pytest.mark.parametrize("which", ["expired", "plain-password", "no-client-certificate"])
 def test_doctor_and_console_report_the_same_connection_failure(secured: Secured, which: str) -> None:
     failure = failures()[which]
@@ -209,7 +209,7 @@ def test_doctor_and_console_report_the_same_connection_failure(secured: Secured,
 # Expiring certificates
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_status_warns_of_a_certificate_that_expires_soon(secured: Secured) -> None:
     config = secured.way("tls")
     result = secured.ktui("ENDING", config, "status", "--json")
@@ -218,7 +218,7 @@ def test_status_warns_of_a_certificate_that_expires_soon(secured: Secured) -> No
     assert "certificate" not in secured.ktui("TLS", config, "status").stdout
 
 
-@MATRIX
+@EXTENDED
 def test_doctor_and_console_report_certificate_expiry(secured: Secured) -> None:
     doctor = secured.done("MTLS", secured.way("mtls"), "doctor").splitlines()
     assert [line[:31] for line in doctor if "certificate" in line] == [
@@ -253,7 +253,7 @@ class Watching(Live):
         return self.feed.submit(count).result(10)
 
 
-@MATRIX
+@EXTENDED
 @pytest.mark.parametrize("way", ["plain", "scram-sha-512", "tokens"])
 def test_metadata_polling_and_tailing_continue_without_errors_when_sasl_sessions_expire(
     secured: Secured, tokens: Callable[[str], Path], way: str

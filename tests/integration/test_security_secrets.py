@@ -193,7 +193,7 @@ decoders = {{ "*" = "sh -c 'exit 1' {MARK}-decoder" }}
 
 @pytest.mark.parametrize(
     "source",
-    ["typed", *(pytest.param(name, marks=pytest.mark.matrix) for name in ("environment", "profile"))],
+    ["typed", *(pytest.param(name, marks=pytest.mark.extended) for name in ("environment", "profile"))],
 )
 def test_working_connection_reveals_no_secret(source, cluster, outputs, tmp_path):
     name = f"secrets-{uuid4().hex[:8]}"
@@ -273,7 +273,7 @@ masks = {{ "*" = [".card"] }}
     assert outputs.leaks() == {}
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.parametrize("setting", [*UNUSABLE_PROPERTIES, "tunnel", "zookeeper"])
 def test_failing_connection_reveals_no_secret(setting, cluster, outputs, tmp_path):
     file = tmp_path / "properties"

@@ -33,7 +33,7 @@ from tests.integration.security_node import (
 from tests.support.keytool_stores import PASSWORD, VARIANTS, create_stores
 from tests.tui.cli.ktui_runner import ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft]
 
 
 @pytest.fixture(scope="module")

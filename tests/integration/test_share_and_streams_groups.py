@@ -17,7 +17,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.share_and_streams_members import ShareMember, StreamsMember
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft]
 RECORDS = 10
 PROPERTIES = {
     "share.coordinator.state.topic.num.partitions": "1",

@@ -35,7 +35,7 @@ from tests.support.network.slow_link import SlowLink
 from tests.support.programs.recorder import recording
 from tests.support.programs.watch_process import WatchProcess, Webhook, fetch
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(1_200)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(1_200)]
 
 BROKERS: Final = (1, 2, 3)
 

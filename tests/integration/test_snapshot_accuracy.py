@@ -99,7 +99,7 @@ def test_cluster_state_read_from_brokers_or_zookeeper_matches_what_librdkafka_re
         assert snapshot.mode is (Mode.ZOOKEEPER if cluster.zookeeper else Mode.KRAFT)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_partitions_are_reported_as_at_min_isr_and_then_under_min_isr_as_two_brokers_die(
     healed: Sandbox, topic: str
 ) -> None:
@@ -124,7 +124,7 @@ def test_partitions_are_reported_as_at_min_isr_and_then_under_min_isr_as_two_bro
     client.delete(single)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_partition_is_reported_as_under_replicated_if_its_isr_shrinks_but_stays_above_min_isr(
     healed: Sandbox,
 ) -> None:
@@ -186,7 +186,7 @@ def test_reported_controller_matches_the_zookeeper_znode_across_a_failover(heale
         assert live.snapshot.controller.source == "zookeeper"
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_ktui_keeps_polling_the_brokers_after_all_controllers_are_killed(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:

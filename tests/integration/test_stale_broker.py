@@ -22,7 +22,7 @@ from tests.support.partitions.truth import BROKERS
 from tests.support.patience import CATCH_UP_PATIENCE_S, PROCESS_PATIENCE_S, SERVER_PATIENCE_S
 from tests.support.programs.fork_server import Command
 
-pytestmark = pytest.mark.matrix  # Without `integration`, so that lost records are never retried away.
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 OFFSETS: Final = ("__consumer_offsets", 0)
 LATE_REQUEST_S: Final = 3.0

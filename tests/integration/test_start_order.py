@@ -12,7 +12,7 @@ from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 
 def test_status_advises_starting_the_last_leader_first_if_all_replicas_of_a_partition_are_down(

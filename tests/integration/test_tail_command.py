@@ -71,7 +71,7 @@ def test_tail_json_prints_all_records_unchanged_and_a_summary_on_stderr(
     assert "Stopped after 2 matching records" in one.stderr
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_tail_exit_code_is_130_if_interrupted_and_1_if_the_topic_does_not_exist(
     cluster: Sandbox, new_topic: Callable[..., str]
@@ -115,7 +115,7 @@ def test_tail_exit_code_is_130_if_interrupted_and_1_if_the_topic_does_not_exist(
     assert error == f"ktui: Topic {name} does not exist, or you are not authorized to describe it.\n"
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_tail_waits_for_a_slow_pipe_and_exits_when_the_pipe_closes(
     cluster: Sandbox, new_topic: Callable[..., str]
@@ -214,7 +214,7 @@ def test_tail_piped_to_produce_keeps_the_protobuf_message_type(
     assert found == [framed(101, b"\0\x08\x05"), framed(101, b"\x02\x02\x08\x05")]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_tail_piped_to_produce_copies_every_record(
     cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path

@@ -26,7 +26,7 @@ def client(cluster: Sandbox) -> AdminClient:
     return AdminClient({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_tail_reads_every_record_exactly_once_if_a_broker_is_killed(
     new_topic: Callable[..., str], healed: Sandbox
 ) -> None:
@@ -34,7 +34,7 @@ def test_tail_reads_every_record_exactly_once_if_a_broker_is_killed(
     check_tail_with_faults(healed, new_topic(6, 3), [(FaultAction.KILL, "broker-2")])
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_tail_reads_every_record_once_across_broker_restarts(
     new_topic: Callable[..., str], healed: Sandbox
 ) -> None:
@@ -185,7 +185,7 @@ def test_tail_starts_at_the_log_start_offset_if_the_requested_offset_was_deleted
         assert view.counts.seen + view.counts.lost == 41
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_tail_of_a_compacted_topic_reads_the_latest_record_of_every_key_and_stops_at_the_end(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:

@@ -18,7 +18,7 @@ from tests.support.programs.kafka_java import STREAMS
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.skipif(shutil.which("javac") is None, reason="needs a JDK"),
 ]
 ORDER: Final = (

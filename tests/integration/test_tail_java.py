@@ -56,11 +56,11 @@ def write_with_java(cluster: Sandbox, name: str, codec: str) -> list[tuple[objec
 
 CODECS: Final = [
     "snappy",
-    *(pytest.param(codec, marks=pytest.mark.matrix) for codec in ("none", "gzip", "lz4", "zstd")),
+    *(pytest.param(codec, marks=pytest.mark.extended) for codec in ("none", "gzip", "lz4", "zstd")),
 ]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.parametrize("codec", CODECS)
 def test_tail_reads_records_of_the_java_producer_with_every_codec(
     cluster: Sandbox, new_topic: Callable[..., str], codec: str
@@ -76,7 +76,7 @@ def test_tail_reads_records_of_the_java_producer_with_every_codec(
     assert by_key.evidence.partitioner == "murmur2"
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_tail_fetches_from_a_follower_in_its_rack_until_that_broker_dies(tmp_path: Path) -> None:
     selector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"

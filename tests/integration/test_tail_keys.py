@@ -54,8 +54,8 @@ def of_key(*sent: Sequence[Sent]) -> list[Sent]:
     "partitioner",
     [
         "murmur2_random",
-        pytest.param("consistent_random", marks=pytest.mark.matrix),
-        pytest.param("fnv1a_random", marks=pytest.mark.matrix),
+        pytest.param("consistent_random", marks=pytest.mark.extended),
+        pytest.param("fnv1a_random", marks=pytest.mark.extended),
     ],
 )
 def test_key_search_with_an_inferred_partitioner_reads_only_the_partition_that_the_key_hashes_to(
@@ -128,7 +128,7 @@ def test_key_search_reads_all_partitions_if_the_partition_count_was_increased_ea
     assert "an earlier count of 6 partitions, so partitions were added" in (view.evidence.why_all or "")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_running_tail_also_reads_partitions_that_are_added_to_the_topic(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
@@ -144,7 +144,7 @@ def test_running_tail_also_reads_partitions_that_are_added_to_the_topic(
         assert len({one.partition for one in after.sent}) == 5
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_running_key_search_widens_to_all_partitions_when_partitions_are_added(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:

@@ -23,7 +23,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import TrackingProducer, Watched, assert_same
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.both_kinds]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.both_kinds]
 
 
 @contextmanager

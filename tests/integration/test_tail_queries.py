@@ -86,7 +86,7 @@ def topic(cluster: Sandbox, new_topic: Callable[..., str]) -> Topic:
     return Topic(cluster, new_topic(3))
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_record_count_includes_only_committed_records_by_default(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
@@ -116,7 +116,7 @@ def test_record_count_includes_only_committed_records_by_default(
     producer.abort_transaction()
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_query_for_the_latest_record_per_key_gives_the_same_result_after_compaction(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:

@@ -45,7 +45,7 @@ def assert_restored(terminal: Terminal) -> None:
         assert switched[-1:] in ([], [b"l"]), f"mode {mode!r} was left on"
 
 
-@pytest.mark.thorough_except("web_server-*")
+@pytest.mark.extended(unless=["web_server-*"])
 @pytest.mark.parametrize(
     ("stranger", "message"),
     [
@@ -68,7 +68,7 @@ def test_console_reports_an_error_and_retries_if_the_server_is_not_a_kafka_broke
             leave(terminal)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_console_reports_a_closed_port_and_an_unresolvable_host() -> None:
     # The empty label fails in the IDNA codec, so no DNS server is queried.
     cases = (
@@ -89,7 +89,7 @@ def test_console_opens_and_quits_even_if_the_server_never_responds() -> None:
             leave(terminal)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_hung_dns_lookup_does_not_block_the_console() -> None:
     program = (
         "import socket, sys, time; ask = socket.getaddrinfo\n"
@@ -106,7 +106,7 @@ def test_hung_dns_lookup_does_not_block_the_console() -> None:
         leave(terminal)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_console_connects_automatically_once_the_cluster_is_reachable(cluster: Sandbox) -> None:
     with non_kafka_servers.black_hole() as taken:
         port = int(taken.address.rpartition(":")[2])
@@ -118,7 +118,7 @@ def test_console_connects_automatically_once_the_cluster_is_reachable(cluster: S
         leave(terminal)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_console_reports_a_hung_broker_and_every_screen_still_opens(healed: Sandbox) -> None:
     with live(healed) as terminal:
         healed.inject_fault(FaultAction.HANG, "broker-1")
@@ -128,7 +128,7 @@ def test_console_reports_a_hung_broker_and_every_screen_still_opens(healed: Sand
         leave(terminal)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_console_shows_a_timeout_and_can_be_quit_if_the_bootstrap_broker_hangs(healed: Sandbox) -> None:
     healed.inject_fault(FaultAction.HANG, "broker-1")
     only = healed.bootstrap_servers.split(",")[0]
@@ -139,7 +139,7 @@ def test_console_shows_a_timeout_and_can_be_quit_if_the_bootstrap_broker_hangs(h
         leave(terminal)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.zookeeper
 def test_console_reports_the_outage_and_stays_responsive_after_zookeeper_is_killed(healed: Sandbox) -> None:
     assert healed.zookeeper is not None
@@ -155,7 +155,7 @@ def test_console_reports_the_outage_and_stays_responsive_after_zookeeper_is_kill
         leave(terminal)
 
 
-@pytest.mark.thorough_except("combined-15-143")
+@pytest.mark.extended(unless=["combined-15-143"])
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129)])
 def test_console_restores_the_terminal_and_exits_143_on_sigterm_or_129_on_sighup(
     cluster: Sandbox, number: signal.Signals, code: int
@@ -166,7 +166,7 @@ def test_console_restores_the_terminal_and_exits_143_on_sigterm_or_129_on_sighup
         assert_restored(terminal)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_ctrl_c_ends_the_console_with_exit_code_130(cluster: Sandbox) -> None:
     with live(cluster) as terminal:
         terminal.press("ctrl+c")
@@ -174,14 +174,14 @@ def test_ctrl_c_ends_the_console_with_exit_code_130(cluster: Sandbox) -> None:
         assert_restored(terminal)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_terminal_hangup_ends_the_console(cluster: Sandbox) -> None:
     with live(cluster) as terminal:
         terminal.hang_up()
         assert terminal.wait_exit(10) == 129
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_console_exits_on_a_terminal_hangup_even_if_sighup_is_ignored(cluster: Sandbox) -> None:
     command = console_command(cluster)
     ignoring = f"import os, signal; signal.signal(signal.SIGHUP, signal.SIG_IGN); os.execv({command[0]!r}, {command!r})"
@@ -191,7 +191,7 @@ def test_console_exits_on_a_terminal_hangup_even_if_sighup_is_ignored(cluster: S
         assert terminal.wait_exit(10) == 129
 
 
-@pytest.mark.thorough_except("options0-*")
+@pytest.mark.extended(unless=["options0-*"])
 @pytest.mark.parametrize(
     ("options", "word"),
     [({"stdin": os.devnull}, "standard input"), ({"env": {"TERM": "dumb"}}, "TERM is dumb")],
@@ -203,7 +203,7 @@ def test_console_refuses_a_dumb_terminal_or_redirected_stdin(options: dict[str, 
         assert not terminal.shows("Traceback")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_no_color_variable_disables_colour_output(cluster: Sandbox) -> None:
     with live(cluster, NO_COLOR="1") as terminal:
         visit_all(terminal)
@@ -211,7 +211,7 @@ def test_no_color_variable_disables_colour_output(cluster: Sandbox) -> None:
         assert terminal.emulator.colours() == {"default"}
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_console_uses_only_basic_colours_on_a_16_colour_terminal(cluster: Sandbox) -> None:
     with live(cluster, TERM="xterm") as terminal:
         visit_all(terminal)
@@ -219,7 +219,7 @@ def test_console_uses_only_basic_colours_on_a_16_colour_terminal(cluster: Sandbo
         assert MANY_COLOURS.findall(bytes(terminal.raw)) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_every_screen_fits_in_an_80x24_terminal(cluster: Sandbox) -> None:
     with live(cluster, columns=80, rows=24) as terminal:
         visit_all(terminal)
@@ -234,7 +234,7 @@ def test_every_screen_fits_in_an_80x24_terminal(cluster: Sandbox) -> None:
         terminal.wait_for(lambda lines: "● OK" in lines[0] and "live" in lines[0] and "? help" in lines[-1])
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_header_and_footer_stay_visible_after_the_terminal_is_resized(cluster: Sandbox) -> None:
     with live(cluster, "--screen", "topics") as terminal:
         for columns, rows in ((60, 18), (200, 50), (80, 24)):

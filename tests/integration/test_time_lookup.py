@@ -37,7 +37,7 @@ from tests.support.clusters.factory import running_sandbox
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(900)]
 
 SEED: Final = os.environ.get("KTUI_TEST_SEED", "1")
 SETUPS: Final = [

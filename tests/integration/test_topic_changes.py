@@ -106,7 +106,7 @@ def test_deleting_a_topic_saves_its_partition_count_and_configs_to_a_file(real: 
     assert (spec.partitions, spec.replication_factor, spec.configs) == (4, 2, {"cleanup.policy": "compact"})
 
 
-@pytest.mark.thorough_except("combined-words[0479]-*")
+@pytest.mark.extended(unless=["combined-words[0479]-*"])
 @pytest.mark.parametrize(
     ("words", "code", "message"),
     [
@@ -195,7 +195,7 @@ async def test_topic_recreated_between_plan_and_confirmation_is_not_deleted(real
     real.client.delete("race")
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 async def test_topic_deletion_with_a_broker_down_is_queued_on_zookeeper_but_completes_on_kraft(
     fault_target: Real,
 ) -> None:
@@ -227,7 +227,7 @@ async def test_topic_deletion_with_a_broker_down_is_queued_on_zookeeper_but_comp
         assert finished.is_gone, finished.reason
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 async def test_create_topic_finds_the_new_controller_after_a_failover(fault_target: Real) -> None:
     of = replace(target(fault_target.cluster.bootstrap_servers), timeout_s=WITHIN_S)
     async with open_cluster(of) as cluster:
@@ -247,7 +247,7 @@ async def test_create_topic_finds_the_new_controller_after_a_failover(fault_targ
     fault_target.client.delete("moved")
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.parametrize("mode", list(SandboxMode))
 def test_querying_a_topic_never_auto_creates_it(mode: SandboxMode, tmp_path: Path) -> None:
     properties = {"auto.create.topics.enable": "true"}

@@ -21,7 +21,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.clusters.mirror_maker import TwoProfiles, one_broker
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 # The defaults of these configs changed in Kafka 4.0.
 SAME_DEFAULTS = {"log.message.timestamp.after.max.ms": "3600000"}

@@ -18,7 +18,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.commands import run_command
 
-pytestmark = [pytest.mark.integration, pytest.mark.both_kinds, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.both_kinds, pytest.mark.extended]
 
 
 def test_export_equals_its_cluster_and_the_printed_commands_correct_drift(

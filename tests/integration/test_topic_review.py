@@ -35,7 +35,7 @@ from tests.support.clusters.reconfiguration import set_broker_properties
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.skips import skip_inapplicable
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(900)]
 
 SETUPS: Final = [
     pytest.param((version, mode), marks=getattr(pytest.mark, mode.value), id=f"{mode.value}-{version}")

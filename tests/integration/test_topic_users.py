@@ -27,7 +27,7 @@ from tests.support.programs.kafka_java import java
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.matrix,
+    pytest.mark.extended,
     pytest.mark.kraft,
     pytest.mark.timeout(900),
     pytest.mark.skipif(shutil.which("javac") is None, reason="needs a JDK"),

@@ -173,7 +173,7 @@ def test_console_creates_and_deletes_a_topic_with_the_keyboard_alone(
     console.wait_gone(name, 15)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_refreshing_the_screen_of_a_deleted_topic_does_not_auto_create_the_topic(
     watched: WatchedCluster,
 ) -> None:
@@ -203,7 +203,7 @@ def test_refreshing_the_screen_of_a_deleted_topic_does_not_auto_create_the_topic
     watched.client.delete(requested_name)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("field", "message"),
     [
@@ -234,7 +234,7 @@ def test_create_topic_form_rejects_an_invalid_name_or_replication_factor(
     watched.client.delete(taken)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_create_topic_form_stays_open_with_an_error_if_kafka_rejects_a_config(
     watched: WatchedCluster, console: Terminal
 ) -> None:
@@ -249,7 +249,7 @@ def test_create_topic_form_stays_open_with_an_error_if_kafka_rejects_a_config(
     assert watched.topics() == before
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_delete_dialog_deletes_nothing_if_the_wrong_name_is_typed(
     watched: WatchedCluster, console: Terminal
 ) -> None:

@@ -23,7 +23,7 @@ from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.tui.views.topic.sample_history import history
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 LOSSY: Final = "elected-uncleanly"
 SAFE: Final = "elected-cleanly"

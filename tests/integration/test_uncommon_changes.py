@@ -14,7 +14,7 @@ from tests.integration.real import NO_LIMIT, WITHIN_S, Real
 from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 
 @pytest.fixture

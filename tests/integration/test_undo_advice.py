@@ -35,7 +35,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft, pytest.mark.timeout(900)]
 
 
 @pytest.fixture(scope="module")

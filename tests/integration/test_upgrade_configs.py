@@ -19,7 +19,7 @@ from tests.adapters.upgrades.builders import facts, node, report
 from tests.support.kafka_config import MINIMAL_FILES, edge_settings, probe
 
 pytestmark = [
-    pytest.mark.matrix,
+    pytest.mark.integration, pytest.mark.extended,
     pytest.mark.kraft,
     pytest.mark.timeout(900),
     pytest.mark.skipif(shutil.which("javac") is None, reason="needs a JDK"),

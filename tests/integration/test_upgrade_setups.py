@@ -11,7 +11,7 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import findings, running
 
-pytestmark = [pytest.mark.matrix, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft]
 
 
 def test_upgrade_check_tells_an_old_zookeeper_cluster_to_upgrade_to_3_9_first(

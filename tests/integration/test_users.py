@@ -62,7 +62,7 @@ def test_scram_user_can_be_created_and_deleted(cluster: Sandbox, tmp_path: Path)
     assert "secret" not in "".join(map(str, real.audit()))
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_new_scram_password_is_accepted_and_the_old_one_rejected(secured: Secured, tmp_path: Path) -> None:
     def set_password(password: str, *words: str) -> str:
         file = tmp_path / "password"

@@ -22,7 +22,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 KINDS: Final = [
     pytest.param((version, mode), marks=getattr(pytest.mark, mode.value), id=f"{mode.value}-{version}")

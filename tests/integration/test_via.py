@@ -39,14 +39,14 @@ from tests.support.tails import TrackingProducer
 pytestmark = pytest.mark.integration
 
 KRAFT: Final = pytest.mark.kraft
-MATRIX: Final = pytest.mark.matrix
+EXTENDED: Final = pytest.mark.extended
 WAYS: Final = pytest.mark.parametrize(
     ("by_ssh", "far"),
     [
         pytest.param(SandboxMode.KRAFT, "ssh", marks=KRAFT),
-        pytest.param(SandboxMode.KRAFT, "socks5", marks=[KRAFT, MATRIX]),
-        pytest.param(SandboxMode.KRAFT, "command", marks=[KRAFT, MATRIX]),
-        pytest.param(SandboxMode.ZOOKEEPER, "ssh", marks=[pytest.mark.zookeeper, MATRIX]),
+        pytest.param(SandboxMode.KRAFT, "socks5", marks=[KRAFT, EXTENDED]),
+        pytest.param(SandboxMode.KRAFT, "command", marks=[KRAFT, EXTENDED]),
+        pytest.param(SandboxMode.ZOOKEEPER, "ssh", marks=[pytest.mark.zookeeper, EXTENDED]),
     ],
     indirect=True,
     scope="module",
@@ -173,7 +173,7 @@ def test_remote_cluster_is_unreachable_without_a_tunnel(by_ssh: RemoteCluster) -
         socket.create_connection(("127.0.0.1", by_ssh.node.outer_port))
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @WAYS
 def test_every_screen_opens_without_an_error_through_a_tunnel(far: RemoteCluster) -> None:
     client = Librdkafka(far.node.inner)
@@ -193,7 +193,7 @@ def test_every_screen_opens_without_an_error_through_a_tunnel(far: RemoteCluster
             assert not [word for word in ERROR_PHRASES if word in console.screen()], console.screen()
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @WAYS
 def test_records_are_produced_and_tailed_through_a_tunnel(
     far: RemoteCluster, request: pytest.FixtureRequest
@@ -227,7 +227,7 @@ def is_ssh_master(process: psutil.Process) -> bool:
         return False
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @BY_SSH
 def test_console_reconnects_after_an_ssh_outage(by_ssh: RemoteCluster) -> None:
     """Also check that a killed console leaves no ssh process behind."""

@@ -21,7 +21,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import alertmanager_with
 from tests.support.programs.watch_process import ROOT, Webhook, free_port
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 
 @pytest.fixture(autouse=True)

@@ -36,7 +36,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import alertmanager
 from tests.support.programs.watch_process import WatchProcess, Webhook, fetch
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 SLACK_S: Final = 10.0
 RESTARTS: Final = 5

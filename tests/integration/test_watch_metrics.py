@@ -204,7 +204,7 @@ def check_dashboard_queries(server: Prometheus, port: int, read: str, left: str,
     assert server.values('count({job="ktui"}) - count({job="ktui"} > -Inf)') == {(): 0}, "NaN"
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.kraft
 def test_metrics_scraped_by_prometheus_match_the_output_of_the_kafka_command_line_tools(
     healed: Sandbox, tmp_path: Path, report: Report

@@ -28,7 +28,7 @@ from tests.support.programs.terminal import ROOT
 from tests.support.programs.watch_process import free_port
 from tests.support.programs.web_view import TOKEN, fetch_page, printed_url, serving
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 HOSTNAME = "tools.example.com"
 LOGIN = {"username": "ann", "password": "sesame"}
 IS_DRAWN = "document.body?.classList.contains('-first-byte') && !window.isOld"

@@ -46,7 +46,7 @@ from tests.support.network.switchable_forward import SwitchableForward
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
 WRONG_CLUSTER: Final = 3
 ONLY_IN_B: Final = "only-in-b"

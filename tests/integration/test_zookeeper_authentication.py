@@ -17,7 +17,7 @@ from tests.integration.secured_zookeeper import (
     run_source,
 )
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.zookeeper]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.zookeeper]
 
 LOGIN: Final = f'zookeeper.sasl.jaas.config={MODULE} username="ops" password="{PASSWORD}";\n'
 

@@ -29,7 +29,7 @@ LEAST_RUNS: Final = 4
 TOPIC: Final = "orders"
 BROKERS: Final = (1, 2)
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(60 * MINUTES + 900)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(60 * MINUTES + 900)]
 
 
 @pytest.fixture

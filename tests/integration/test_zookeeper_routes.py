@@ -24,7 +24,7 @@ from tests.support.programs.terminal import ktui
 from tests.support.programs.watch_process import WatchProcess
 from tests.support.released_code import commit_or_skip
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(900)]
 
 RELEASE = "12f60e23"
 ROUTES = ("readable", "refused", "dropped", "sasl", "tls", "via readable", "via refused", "via dropped")

@@ -166,7 +166,7 @@ async def test_partition_states_read_from_znodes_match_those_that_librdkafka_rep
     assert loaded_source.faults == {}
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 async def test_controller_and_brokers_match_the_znodes_across_a_controller_failover(
     healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
@@ -210,7 +210,7 @@ async def test_controller_and_brokers_match_the_znodes_across_a_controller_failo
     await asyncio.to_thread(client.delete, name)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 async def test_last_known_topics_and_brokers_are_kept_while_zookeeper_hangs(
     healed: Sandbox, loaded_source: ObservedSource
 ) -> None:
@@ -238,7 +238,7 @@ async def test_new_topic_is_detected_after_zookeeper_restarts(
     await asyncio.to_thread(client.delete, name)
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.parametrize("harm", [FaultAction.KILL, FaultAction.HANG])
 def test_process_exits_cleanly_after_losing_zookeeper(healed: Sandbox, harm: FaultAction) -> None:
     command = [sys.executable, "-c", RUN_AND_LOSE_ZOOKEEPER, str(healed.zookeeper)]

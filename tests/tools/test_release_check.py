@@ -235,7 +235,7 @@ def has_ended(pid):
         return True
 
 
-@pytest.mark.thorough_except("SIGTERM")
+@pytest.mark.extended(unless=["SIGTERM"])
 @pytest.mark.parametrize("name", ["SIGTERM", "SIGINT", "SIGHUP"])
 def test_signal_ends_every_check_and_its_servers_and_the_gate_resumes(root, name):
     commit(root, {"check.py": CHECK_WITH_A_SERVER})

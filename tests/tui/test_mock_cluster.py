@@ -61,7 +61,7 @@ def test_safe_to_stop_answers_unknown_on_a_mock_cluster(shell: Shell) -> None:
     assert shell.run("broker safe-to-stop 1", code=2).stdout.startswith("broker 1: unknown")
 
 
-@pytest.mark.thorough_except("topic create*", "group list*", "group reset*")
+@pytest.mark.extended(unless=["topic create*", "group list*", "group reset*"])
 @pytest.mark.parametrize(
     ("command", "api"),
     [
@@ -72,7 +72,7 @@ def test_safe_to_stop_answers_unknown_on_a_mock_cluster(shell: Shell) -> None:
         ("group why billing", "ListGroups"),
         ("topic delete orders --confirm orders", "DeleteTopics"),
         pytest.param(
-            "config set --topic orders retention.ms=1d", "IncrementalAlterConfigs", marks=pytest.mark.thorough
+            "config set --topic orders retention.ms=1d", "IncrementalAlterConfigs", marks=pytest.mark.extended
         ),
         ("partition reassignments", "ListPartitionReassignments"),
         ("partition balance", "ListPartitionReassignments"),

@@ -23,10 +23,10 @@ ROUNDS: Final = 10
 """More rounds than any layout needs to settle."""
 
 
-@pytest.mark.thorough_cases(
+@pytest.mark.extended(only=[
     "kraft_healthy-*", "zookeeper_healthy-*", "kraft_broker_missing-smallest", "production-smallest"
-)
-@pytest.mark.thorough_except("*-smallest", "kraft_broker_missing-all", "production-all")
+])
+@pytest.mark.extended(unless=["*-smallest", "kraft_broker_missing-all", "production-all"])
 @pytest.mark.parametrize("sizes", ["smallest", "all"])
 @pytest.mark.parametrize("make", ALL, ids=lambda make: make.__name__)
 async def test_rendered_screens_match_their_snapshots(

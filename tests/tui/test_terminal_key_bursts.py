@@ -29,7 +29,7 @@ def test_keys_sent_in_one_burst_take_effect_in_order(terminal: Terminal) -> None
     terminal.wait_for(lambda lines: lines[2].startswith("payments"))
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_rapidly_typed_text_reaches_the_intended_form_fields(terminal: Terminal) -> None:
     terminal.send(b"nwrong\x15hello\r4\r")
     terminal.wait_for("> hello")

@@ -23,7 +23,7 @@ def test_each_shape_of_traffic_is_shown_well_in_one_run() -> None:
     assert missed([1], for_one_seed) == {}
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.timeout(1_800)
 def test_each_shape_of_traffic_meets_its_targets_over_twenty_runs() -> None:
     assert missed(range(100, 120), lambda target: target) == {}

@@ -439,7 +439,7 @@ def mutations(data: bytes, rng: random.Random, count: int) -> Iterator[bytes]:
         yield bytes(mutated)
 
 
-@pytest.mark.thorough_except("0-*")
+@pytest.mark.extended(unless=["0-*"])
 @pytest.mark.parametrize("name", ["several.jks", "rsa.jks", "trust-open.p12", "openssl"])
 @pytest.mark.parametrize("seed", range(5))
 def test_randomly_corrupted_keystores_raise_only_config_errors_and_use_bounded_memory(

@@ -398,7 +398,7 @@ def test_streaming_readers_skip_compacted_offsets_but_wait_for_offsets_in_tiered
     assert run_virtual(run(), monkeypatch) == (FOUND if ends else None)
 
 
-@pytest.mark.thorough_except("*-length", "*-control")
+@pytest.mark.extended(unless=["*-length", "*-control"])
 @pytest.mark.parametrize(
     "byte",
     [6, 8, 9, 16, 22, 25, 37, 70],

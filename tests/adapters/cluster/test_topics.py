@@ -44,7 +44,7 @@ def test_updating_the_topic_map_does_not_copy_chunks_of_unchanged_topics() -> No
     assert after.topic_at(5) is before.get("t000006")
 
 
-@pytest.mark.thorough_except("0")
+@pytest.mark.extended(unless=["0"])
 @pytest.mark.parametrize("seed", range(5))
 def test_topic_map_matches_a_plain_dict_after_any_sequence_of_changes(seed: int) -> None:
     chance = random.Random(seed)

@@ -62,7 +62,7 @@ def test_password_that_is_an_ordinary_word_is_not_masked_in_unrelated_config_val
     }
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_long_run_of_url_prefixes_is_left_unmasked() -> None:
     text = "jdbc:oracle:thin:" * 200_000  # A quadratic search would run into the test's timeout.
     assert mask_credentials(text) == text

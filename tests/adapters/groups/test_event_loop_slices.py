@@ -35,7 +35,7 @@ async def test_reading_the_lag_of_a_large_group_yields_to_the_event_loop(profile
     assert await profiler.most() < MOST_CALLS, profiler.where
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_parsing_many_rebalances_yields_to_the_event_loop(profiler: LoopSliceProfiler) -> None:
     """Ten megabytes of rebalances."""
     with profiler.left_out():
@@ -67,7 +67,7 @@ def rebalance(members: int) -> bytes:
     return head + struct.pack(">qi", 0, members) + members * one
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_inspecting_a_large_group_yields_to_the_event_loop(profiler: LoopSliceProfiler) -> None:
     with profiler.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, profiler)

@@ -251,7 +251,7 @@ def test_search_for_the_consumers_of_a_topic_returns_partial_results_while_it_ru
     assert readers.result({1: 12, 2: 3}).names == {"b"}
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_offset_cache_stays_bounded_while_topics_are_created_and_deleted() -> None:
     book = GroupStore()
     take_list(book, 1, (listed("g"),), [1])

@@ -14,7 +14,7 @@ from tests.support.virtual_time import run_virtual, seconds_until
 GROUPS = 1_000
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_polling_a_thousand_groups_uses_less_than_20_kb_per_second(monkeypatch):
     async def bytes_per_s():
         cluster = FakeGroupCluster(GROUPS, partitions=10, brokers=3)

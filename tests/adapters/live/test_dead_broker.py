@@ -16,7 +16,7 @@ from tests.adapters.live.failing_brokers import Cluster
 from tests.support.outages.incident import contradictions, is_shown_up
 
 
-@pytest.mark.thorough_except("3")
+@pytest.mark.extended(unless=["3"])
 @pytest.mark.parametrize("count", [3, 30])
 def test_killed_broker_is_flagged_within_two_seconds(monkeypatch: pytest.MonkeyPatch, count: int) -> None:
     cluster = Cluster(monkeypatch, count)

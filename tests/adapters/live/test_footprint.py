@@ -109,7 +109,7 @@ class IdleConsole:
         self.brokers.run(work(), self._monkeypatch)
 
 
-@pytest.mark.thorough_cases("*-10")
+@pytest.mark.extended(only=["*-10"])
 @pytest.mark.parametrize("minutes", [1, 10])
 @pytest.mark.parametrize("mode", ALLOWED_PER_MINUTE)
 def test_idle_console_sends_only_the_listed_requests(
@@ -172,7 +172,7 @@ def test_denied_request_is_repeated_once_per_period_or_on_a_refresh(monkeypatch:
     console.run(scenario)
 
 
-@pytest.mark.thorough_except("fenced-0", "all-hung-0")
+@pytest.mark.extended(unless=["fenced-0", "all-hung-0"])
 @pytest.mark.parametrize("phase", range(3))
 @pytest.mark.parametrize("fault", ["fenced", "first-hung", "last-hung", "all-hung"])
 def test_sharing_responses_does_not_delay_failure_detection(

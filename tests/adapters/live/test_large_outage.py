@@ -21,7 +21,7 @@ from tests.adapters.groups.problem_builders import detail, part
 from tests.support.clusters.log_storm import DEAD, RECORDS_PER_BATCH, LogStorm
 from tests.support.virtual_time import seconds_until
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.extended
 
 
 def load(log):

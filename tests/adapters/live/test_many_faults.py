@@ -13,7 +13,7 @@ LIMIT_BYTES = 50_000
 UNTIL_FULL = 40
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_memory_stays_bounded_while_brokers_repeatedly_fail_and_recover() -> None:
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=LIMIT_BYTES)
     for number in range(UNTIL_FULL):
@@ -27,7 +27,7 @@ def test_memory_stays_bounded_while_brokers_repeatedly_fail_and_recover() -> Non
     assert cluster.state.timeline.dropped, "the limit was reached"
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 def test_memory_stays_below_40_mb_with_the_default_limits() -> None:
     cluster = FaultyCluster(timeline_bytes=timeline.LIMIT_BYTES, rates_bytes=MEMORY_BYTES)
     for number in range(2_000):

@@ -133,7 +133,7 @@ def test_only_off_screen_idle_topics_are_polled_less_often(
     assert console.run(scenario) == expected
 
 
-@pytest.mark.thorough_except("2-False-0", "3-True-0")
+@pytest.mark.extended(unless=["2-False-0", "3-True-0"])
 @pytest.mark.parametrize("phase", range(rest.REST_PERIOD_S))
 @pytest.mark.parametrize(("broker", "is_fenced"), [(1, False), (2, False), (3, True)])
 def test_reduced_polling_of_an_idle_cluster_does_not_delay_broker_failure_detection(
@@ -155,7 +155,7 @@ def test_reduced_polling_of_an_idle_cluster_does_not_delay_broker_failure_detect
     assert detection_s(rests=True) <= detection_s(rests=False)
 
 
-@pytest.mark.thorough_except("0")
+@pytest.mark.extended(unless=["0"])
 @pytest.mark.parametrize("phase", range(rest.REST_PERIOD_S))
 def test_burst_on_an_idle_topic_is_counted_in_full_and_restores_normal_polling(
     monkeypatch: pytest.MonkeyPatch, phase: int
@@ -219,7 +219,7 @@ def test_empty_group_is_polled_less_often_while_there_are_no_new_records_or_comm
     assert console.run(scenario) == polls
 
 
-@pytest.mark.thorough_except("45")
+@pytest.mark.extended(unless=["45"])
 @pytest.mark.parametrize("cycle_s", [20, 30, 45])
 def test_idle_group_is_polled_at_least_about_once_a_minute(
     monkeypatch: pytest.MonkeyPatch, cycle_s: float

@@ -102,7 +102,7 @@ async def load(quorum: Quorum) -> Result:
     return Result(following.names(), False)
 
 
-@pytest.mark.thorough_except("plain-first", "plain-middle", "preallocated-last")
+@pytest.mark.extended(unless=["plain-first", "plain-middle", "preallocated-last"])
 @each_place
 @pytest.mark.parametrize(("padding", "window"), [(0, 10_000), (2_000, 300)], ids=["plain", "preallocated"])
 def test_active_segment_is_whole_or_reported_unless_only_its_end_is_missing(
@@ -121,7 +121,7 @@ def test_active_segment_is_whole_or_reported_unless_only_its_end_is_missing(
         assert result.is_damaged or result.topics == expected, name
 
 
-@pytest.mark.thorough_except("middle")
+@pytest.mark.extended(unless=["middle"])
 @each_place
 def test_closed_segment_is_whole_or_reported(index: int, tmp_path: Path) -> None:
     write_segment(tmp_path, END, b"")
@@ -130,7 +130,7 @@ def test_closed_segment_is_whole_or_reported(index: int, tmp_path: Path) -> None
         assert (result := replay(tmp_path)).is_damaged or result == WHOLE, name
 
 
-@pytest.mark.thorough_except("middle")
+@pytest.mark.extended(unless=["middle"])
 @each_place
 def test_checkpoint_is_whole_or_reported(index: int, tmp_path: Path) -> None:
     for name, data in damaged(SNAPSHOT, index):
@@ -138,7 +138,7 @@ def test_checkpoint_is_whole_or_reported(index: int, tmp_path: Path) -> None:
         assert (result := replay(tmp_path)).is_damaged or result == WHOLE, name
 
 
-@pytest.mark.thorough_except("middle")
+@pytest.mark.extended(unless=["middle"])
 @each_place
 async def test_live_log_is_whole_or_reported(index: int) -> None:
     starts = [0, *accumulate(map(len, LOG))]
@@ -148,7 +148,7 @@ async def test_live_log_is_whole_or_reported(index: int) -> None:
         assert result.is_damaged or result == WHOLE, name
 
 
-@pytest.mark.thorough_except("middle")
+@pytest.mark.extended(unless=["middle"])
 @each_place
 async def test_live_snapshot_is_whole_or_reported(index: int) -> None:
     rng = random.Random(index)

@@ -59,7 +59,7 @@ def changes(rng: random.Random, size: int, *, in_order: bool) -> list[Record]:
     return records
 
 
-@pytest.mark.thorough_except("True")
+@pytest.mark.extended(unless=["True"])
 @pytest.mark.parametrize("in_order", [True, False])
 def test_batched_changes_give_the_same_partition_tables_as_single_changes(in_order: bool) -> None:
     rng = random.Random(3)

@@ -268,7 +268,7 @@ def test_balance_planning_reports_rising_progress_and_can_be_cancelled() -> None
         plan_balance(layout, EVEN, cancel)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.parametrize("new_brokers", [1, 6])
 def test_balance_plan_evens_out_thirty_brokers_in_three_racks(new_brokers: int) -> None:
     random = Random(1)

@@ -95,8 +95,8 @@ def test_drain_plan_never_exceeds_the_disk_limit_on_nearly_full_disks(seed: int)
     ("seed", "cases"),
     [
         (1, 60),
-        pytest.param(1, 1_000, marks=pytest.mark.matrix),
-        pytest.param(2, 1_000, marks=pytest.mark.matrix),
+        pytest.param(1, 1_000, marks=pytest.mark.extended),
+        pytest.param(2, 1_000, marks=pytest.mark.extended),
     ],
 )
 def test_balance_plans_for_small_clusters_are_nearly_as_good_as_an_exhaustive_search(

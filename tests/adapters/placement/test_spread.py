@@ -15,7 +15,7 @@ from tests.adapters.placement.layouts import after_bytes, applied, disk, parse, 
 from tests.adapters.placement.realistic import GB, Cluster, random_cluster, topic
 
 EVEN = BalanceGoal()
-SEEDS = [seed if 0 < seed <= 8 else pytest.param(seed, marks=pytest.mark.matrix) for seed in range(60)]
+SEEDS = [seed if 0 < seed <= 8 else pytest.param(seed, marks=pytest.mark.extended) for seed in range(60)]
 
 
 def check_spread(before: Cluster, plan: PlacementPlan, drained: int | None = None) -> Cluster:

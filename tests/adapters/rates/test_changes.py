@@ -132,7 +132,7 @@ def test_deleted_topic_loses_its_mark() -> None:
     assert not cluster.tick({}).changes
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_sixty_mixed_topics_get_under_one_false_mark_per_hour() -> None:
     marked = {
         (seed, name)

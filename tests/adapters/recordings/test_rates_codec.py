@@ -46,7 +46,7 @@ class Recorded:
         return self.state.view()
 
 
-@pytest.mark.thorough_except("0")
+@pytest.mark.extended(unless=["0"])
 @pytest.mark.parametrize("seed", range(3))
 def test_replayed_rates_match_the_live_rates(seed: int) -> None:
     rng = random.Random(seed)

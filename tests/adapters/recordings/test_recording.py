@@ -80,7 +80,7 @@ def test_a_replay_matches_the_live_session(path: Path, studio_of: Callable[..., 
     assert (recording.begins_at, recording.ends_at) == (studio.lived[0][0], studio.now)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_replay_matches_the_live_session_when_started_from_any_full_snapshot(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
@@ -104,7 +104,7 @@ def test_replay_matches_the_live_session_when_started_from_any_full_snapshot(
         assert comparable_rates(opening.rates.view()) == comparable_rates(studio.views[-1])
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("limits", "length_s"),
     [
@@ -152,7 +152,7 @@ def test_recording_file_is_not_left_memory_mapped_after_reopening_for_append(
     assert str(path) not in MAPS.read_text()
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_replay_resumes_at_the_next_full_snapshot_after_a_corrupt_section(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
@@ -175,7 +175,7 @@ def test_replay_resumes_at_the_next_full_snapshot_after_a_corrupt_section(
     assert len(shown) > len(studio.lived) - 200
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_replay_of_a_corrupt_recording_never_shows_a_state_that_was_not_recorded(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
@@ -271,7 +271,7 @@ def test_restarted_recorder_appends_to_the_existing_recording(
     assert [c.follows_gap for c in recording.index.chapters] == [True, False, True]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_recording_stays_in_chronological_order_when_the_clock_is_set_back(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:

@@ -26,7 +26,7 @@ def row(entry: TimelineEntry) -> Row:
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
 @pytest.mark.parametrize("seed", range(12))
-@pytest.mark.thorough_except("[0-3]-*")
+@pytest.mark.extended(unless=["[0-3]-*"])
 def test_timeline_reports_every_change_once_with_its_old_and_new_value(source: SourceName, seed: int) -> None:
     random = Random(f"{source} {seed}")
     cluster = RandomCluster(random)

@@ -114,7 +114,7 @@ async def test_pending_request_fails_when_the_broker_closes_a_connection_tunnele
             await waiting
 
 
-@pytest.mark.thorough_cases("2")
+@pytest.mark.extended(only=["2"])
 @pytest.mark.parametrize("linger_s", ["", "2"])
 async def test_the_tunnel_reconnects_after_an_ssh_server_outage(
     server: Sshd, linger_s: str, monkeypatch: pytest.MonkeyPatch
@@ -207,7 +207,7 @@ with route.open(address, {PROCESS_PATIENCE_S}) as sock:
         await asyncio.to_thread(terminal.wait_for, "SSH-2.0")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_ssh_askpass_supplies_the_passphrase_without_a_terminal(
     server: Sshd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -223,7 +223,7 @@ async def test_ssh_askpass_supplies_the_passphrase_without_a_terminal(
         (await reconnected(there, broker)).abort()
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_second_connection_attempt_succeeds_after_the_first_timed_out_on_a_slow_ssh_login(
     server: Sshd, monkeypatch: pytest.MonkeyPatch
 ) -> None:

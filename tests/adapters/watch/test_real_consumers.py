@@ -68,7 +68,7 @@ WANTED: Final = {
 """The kind and severity of each incident's alert, and the minutes after which it is wanted."""
 
 
-@pytest.mark.thorough_except("plain")
+@pytest.mark.extended(unless=["plain"])
 @pytest.mark.parametrize(
     ("runs", "slack_s"),
     [

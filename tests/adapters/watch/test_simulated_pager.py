@@ -92,7 +92,7 @@ def test_stall_has_one_grace_period_however_often_the_members_return(tmp_path: P
     assert 8 * MINUTE < page.fired_at < 10 * MINUTE
 
 
-@pytest.mark.matrix
+@pytest.mark.extended
 @pytest.mark.timeout(3_600)
 @pytest.mark.parametrize(
     ("seconds", "intervals", "pause_s"),

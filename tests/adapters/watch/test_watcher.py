@@ -274,7 +274,7 @@ def test_wall_clock_jump_does_not_shorten_an_alert_pending_period(monkeypatch: p
     assert run_virtual(alert_times(), monkeypatch) == [pytest.approx(62, abs=2)]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_work_per_delivered_alert_does_not_grow_with_the_number_of_alerts() -> None:
     async def calls_per_alert(count: int) -> float:
         with ScriptedWatcher(pager := Pager(), name=f"with-{count}") as watcher:

@@ -41,8 +41,8 @@ COVERED = {
 """The number of such calls in each file. Verifying a backup is among them, but leaves nothing behind."""
 CASES = [
     ("console", "q"),
-    *(pytest.param("console", way, marks=pytest.mark.thorough) for way in WAYS if way != "q"),
-    *(pytest.param("command", way, marks=pytest.mark.thorough) for way in SIGNALS),
+    *(pytest.param("console", way, marks=pytest.mark.extended) for way in WAYS if way != "q"),
+    *(pytest.param("command", way, marks=pytest.mark.extended) for way in SIGNALS),
 ]
 
 
@@ -90,7 +90,7 @@ def test_quitting_reports_all_interrupted_operations_and_removes_partial_files(
     assert len(reports) == len(OPERATIONS_BY_NAME) + len(EXPORTS) + 2  # The batch, and its first change.
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_terminal_hangup_removes_partial_files_and_logs_running_operations_as_interrupted(
     tmp_path: Path,
 ) -> None:

@@ -31,7 +31,7 @@ async def test_clicking_a_row_closes_the_filter_bar_and_keeps_the_filter() -> No
         assert ui.lines[2].startswith("Partitions")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_clicking_a_tab_closes_the_command_bar() -> None:
     async with console(small()) as ui:
         await ui.press("3", "colon", "t")
@@ -41,7 +41,7 @@ async def test_clicking_a_tab_closes_the_command_bar() -> None:
         assert ui.lines[2].startswith("Partitions")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_the_filter_bar_keeps_its_input_when_the_terminal_regains_focus() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash", "o")
@@ -69,7 +69,7 @@ async def _choose(ui: Console, words: str) -> None:
     await ui.until(lambda: f"{words}  (" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_palette_refuses_a_command_if_the_selected_topic_no_longer_exists() -> None:
     async with console(small()) as ui:
         await _choose(ui, "produce")
@@ -89,7 +89,7 @@ async def test_palette_refuses_to_delete_if_the_selected_topic_changes_before_en
         await ui.until(lambda: "The selection has changed" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_palette_opens_the_create_topic_form_even_if_the_selected_topic_changed() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
@@ -99,7 +99,7 @@ async def test_palette_opens_the_create_topic_form_even_if_the_selected_topic_ch
         await ui.until(lambda: isinstance(ui.app.screen, FormScreen))
 
 
-@pytest.mark.thorough_cases("n42")
+@pytest.mark.extended(only=["n42"])
 @pytest.mark.parametrize("impatience", ["", "n42"])
 async def test_escape_cancels_a_dialog_that_is_slow_to_open(monkeypatch: Any, impatience: str) -> None:
     async def never(state: object) -> TopicDefaults:

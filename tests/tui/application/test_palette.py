@@ -26,7 +26,7 @@ async def test_command_palette_lists_every_command_available_on_the_current_scre
                 assert any(title.startswith(command.title) for title in titles), command.name
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_choosing_a_palette_command_that_needs_an_argument_prefills_the_command_bar() -> None:
     async with console(small()) as shown:
         entries = {each.title: each.callback for each in palette_entries(shown.app.dispatch)}
@@ -66,7 +66,7 @@ async def test_palette_finds_and_opens_a_topic_by_part_of_its_name() -> None:
         assert shown.app.page_stack.here.subject == "payments"
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_enter_in_the_palette_waits_for_search_results(monkeypatch: pytest.MonkeyPatch) -> None:
     may_find = asyncio.Event()
     search = TopicProvider.search
@@ -87,7 +87,7 @@ async def test_enter_in_the_palette_waits_for_search_results(monkeypatch: pytest
         assert shown.app.page_stack.here.subject == "payments"
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_selected_palette_entry_is_underlined_if_the_no_color_variable_is_set(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -41,7 +41,7 @@ def shown(text: str, size: tuple[int, int]) -> list[str]:
     return [line.rstrip() for line in emulator.lines]
 
 
-@pytest.mark.thorough_except("*size0", "*missing-size2")
+@pytest.mark.extended(unless=["*size0", "*missing-size2"])
 @pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize(
     "snapshot", [small(), without_broker_2(small())], ids=["healthy", "a broker missing"]

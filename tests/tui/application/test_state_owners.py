@@ -91,7 +91,7 @@ async def test_unpinned_tail_belongs_to_the_records_screen(tails):
             assert [(tail.spec.topic, tail.spec.filter.text) for tail in reading(tails)] == [expected]
 
 
-@pytest.mark.thorough_except("escape", "3,*")
+@pytest.mark.extended(unless=["escape", "3,*"])
 @pytest.mark.parametrize(
     "steps",
     ["enter,q", "2,-", "2,8", "q", "escape", "3,/orders,t", "3,/payments,t", "/more", ":from beginning",

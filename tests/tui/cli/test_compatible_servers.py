@@ -180,7 +180,7 @@ def test_unsupported_api_is_a_one_line_error_with_exit_code_1() -> None:
     assert (status.returncode, status.stderr, document["counts"]["partitions"]) == (0, "", 2)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_each_console_screen_that_needs_an_unsupported_api_names_that_api() -> None:
     messages = {
         "9": "The quorum state is unknown: the server does not support DescribeQuorum",

@@ -73,7 +73,7 @@ def test_status_reports_a_name_resolution_failure_for_an_unresolvable_host() -> 
     assert "no..such.invalid:9092: name: " in done.stderr
 
 
-@pytest.mark.thorough_except("-b")
+@pytest.mark.extended(unless=["-b"])
 @pytest.mark.parametrize("option", ["-b", "-z"])
 def test_status_exits_2_if_the_server_accepts_the_connection_but_never_responds(option: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
@@ -85,7 +85,7 @@ def test_status_exits_2_if_the_server_accepts_the_connection_but_never_responds(
     assert done.stderr.count("\n") == 1
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_status_exits_2_with_a_connection_error_if_zookeeper_is_unreachable() -> None:
     done = ktui("status", "-z", closed_port(), "--timeout", "2")
     assert (done.returncode, done.stdout) == (2, "")
@@ -153,7 +153,7 @@ def test_characters_that_the_locale_cannot_encode_are_escaped() -> None:
     assert "/nowhere/\\u2192" in done.stdout
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="only Linux has /dev/full")
 def test_writing_output_to_a_full_disk_prints_a_one_line_error() -> None:
     with Path("/dev/full").open("w") as full:

@@ -179,7 +179,7 @@ async def test_serve_keeps_the_proxy_password_out_of_the_process_list() -> None:
         await asyncio.to_thread(console.wait, PROCESS_PATIENCE_S)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_served_console_never_prompts_for_an_ssh_key_passphrase(tmp_path: Path) -> None:
     """The server's terminal is not prompted either, because it may be unattended."""
     pytest.importorskip("textual_serve")

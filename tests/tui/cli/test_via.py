@@ -95,7 +95,7 @@ def test_doctor_distinguishes_an_unreachable_proxy_from_an_unreachable_broker_be
             assert failure.endswith(reason)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_advertised_host_cannot_inject_options_into_the_via_command(tmp_path: Path) -> None:
     """The broker advertises a host name that looks like an option."""
     heard = tmp_path / "heard"

@@ -63,7 +63,7 @@ async def test_cluster_list_restores_its_filter_and_cursor_when_reopened(
     assert app.return_value == KeepCluster()
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_a_cluster_is_opened_by_a_unique_name_prefix(make_known_clusters: KnownClustersFactory) -> None:
     app = ClustersApp(make_known_clusters(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState())
     async with app.run_test(size=(80, 24)) as pilot:

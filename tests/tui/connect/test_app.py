@@ -174,7 +174,7 @@ async def test_connect_form_never_displays_a_password_from_pasted_text(
         assert "hunter2" not in lines(app)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_connect_form_appends_a_pasted_address_to_the_addresses_already_typed(tmp_path: Path) -> None:
     app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
@@ -186,7 +186,7 @@ async def test_connect_form_appends_a_pasted_address_to_the_addresses_already_ty
         await wait_for(app, pilot, "b1:9092,b2:9092")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_the_address_field_accepts_a_properties_file_path(tmp_path: Path) -> None:
     address = closed_port()
     file = tmp_path / "client.properties"
@@ -200,7 +200,7 @@ async def test_the_address_field_accepts_a_properties_file_path(tmp_path: Path) 
         assert f"> {address} " in lines(app)
 
 
-@pytest.mark.thorough_except("web_server-*")
+@pytest.mark.extended(unless=["web_server-*"])
 @pytest.mark.parametrize(
     ("server", "message"), [(web_server, "not Kafka"), (black_hole, "no response within")]
 )

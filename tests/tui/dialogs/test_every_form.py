@@ -127,7 +127,7 @@ async def retype_every_input(ui: Console, form: FormScreen) -> None:
             assert row.value == "3", row.spec.key
 
 
-@pytest.mark.thorough_except("ChangeForm-reassign", "CreateTopicForm", "ResendForm")
+@pytest.mark.extended(unless=["ChangeForm-reassign", "CreateTopicForm", "ResendForm"])
 @pytest.mark.parametrize("name", FORMS)
 async def test_every_form_keeps_its_input_after_going_back_from_the_confirmation_dialog(
     name: str,

@@ -65,7 +65,7 @@ def framed(made: GeneratedSchema, payload: bytes, number: int, *, in_headers: bo
     return payload[start:], (("__value_schema_id", b"\1" + GUIDS[number].bytes + payload[:start]),)
 
 
-@pytest.mark.parametrize("count", [30, pytest.param(600, marks=pytest.mark.matrix)])
+@pytest.mark.parametrize("count", [30, pytest.param(600, marks=pytest.mark.extended)])
 async def test_copying_schema_encoded_records_keeps_the_payload_bytes_and_replaces_the_schema_id(
     stub: StubRegistry, count: int
 ) -> None:
@@ -134,8 +134,8 @@ def sorted_fields(content: Any) -> Any:
     return repr(content)
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.matrix)])
+@pytest.mark.extended
+@pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.extended)])
 async def test_copying_to_a_reordered_avro_schema_keeps_the_value_types_or_is_refused(
     stub: StubRegistry, count: int
 ) -> None:
@@ -158,7 +158,7 @@ async def test_copying_to_a_reordered_avro_schema_keeps_the_value_types_or_is_re
     assert outcomes["same"] > 3 * outcomes["refused"]
 
 
-@pytest.mark.parametrize("count", [500, pytest.param(50_000, marks=pytest.mark.matrix)])
+@pytest.mark.parametrize("count", [500, pytest.param(50_000, marks=pytest.mark.extended)])
 def test_random_raw_records_are_copied_byte_for_byte(count: int) -> None:
     chance = random.Random(4711)
     for _ in range(count):

@@ -189,7 +189,7 @@ READERS: dict[str, Callable[[Any, bytes], Any]] = {
 }
 
 
-@pytest.mark.parametrize("count", [90, pytest.param(1500, marks=pytest.mark.matrix)])
+@pytest.mark.parametrize("count", [90, pytest.param(1500, marks=pytest.mark.extended)])
 async def test_editing_one_field_changes_nothing_else_even_if_the_producer_has_a_newer_schema(
     stub: StubRegistry, count: int
 ) -> None:

@@ -94,7 +94,7 @@ def test_error_for_an_unknown_theme_gives_the_line_number_and_the_valid_themes(t
     assert resolve_appearance(Config(theme="Nord", file="config.toml")).theme == "nord"
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_theme_command_selects_the_named_theme_or_the_next_theme_if_none_is_named() -> None:
     async with console(small()) as shown:
         assert shown.app.theme == "ktui-dark"

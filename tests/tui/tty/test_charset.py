@@ -80,7 +80,7 @@ async def test_screens_contain_only_ascii_in_ascii_mode() -> None:
             assert not other, (key, other)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_console_writes_plain_ascii_if_unicode_and_colours_are_disabled() -> None:
     command = (sys.executable, "-m", "tests.tui.scripted_console")
     env = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "KTUI_ASCII": "1", "NO_COLOR": "1"}

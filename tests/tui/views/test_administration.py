@@ -62,7 +62,7 @@ async def test_add_partitions_and_delete_records_commands_reject_a_nonexistent_t
             )
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_keys_typed_before_the_confirmation_dialog_opens_are_delivered_to_that_dialog(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -209,7 +209,7 @@ async def test_records_are_deleted_up_to_an_offset_after_the_user_types_the_topi
         assert stage.sent(ApiKey.DELETE_RECORDS) != []
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_delete_records_form_interprets_a_timestamp_in_the_consoles_time_zone(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
@@ -227,7 +227,7 @@ async def test_delete_records_form_interprets_a_timestamp_in_the_consoles_time_z
         await ui.until(lambda: "written before 2025-01-31 09:00:00 UTC-05:00" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_delete_records_form_resolves_a_relative_time_when_the_form_is_submitted(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "colon")
@@ -272,7 +272,7 @@ async def test_leader_election_covers_all_topics_when_none_is_selected(stage: St
         ]  # fmt: skip
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_leader_election_is_limited_to_partitions_that_prefer_the_selected_broker(
     stage: Stage,
 ) -> None:
@@ -465,7 +465,7 @@ async def test_recreate_form_is_prefilled_with_the_deleted_topics_definition(
         assert "> 12" in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_reassignment_form_reopens_with_its_input_if_the_plan_is_rejected(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "M")

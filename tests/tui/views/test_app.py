@@ -239,7 +239,7 @@ async def test_tab_completes_a_topic_name_in_the_command_bar() -> None:
         assert ui.lines[2].startswith("payments  ID")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_q_in_the_command_bar_quits_from_any_screen() -> None:
     async with console(small()) as ui:
         await ui.press("3", "enter", "colon", "q", "enter")

@@ -114,7 +114,7 @@ async def test_lag_diagnosis_discards_an_expired_result_when_reopened(
         assert "stuck on one record" not in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_lag_diagnosis_remembers_the_blocking_record_while_the_user_views_another_group(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
@@ -128,7 +128,7 @@ async def test_lag_diagnosis_remembers_the_blocking_record_while_the_user_views_
         await ui.until(lambda: "stopped at orders-1 @ 7: press R to skip it" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_lag_diagnosis_still_offers_to_skip_the_blocking_record_after_the_consumers_stop(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
@@ -147,7 +147,7 @@ async def test_lag_diagnosis_still_offers_to_skip_the_blocking_record_after_the_
         assert ui.app.pages.view.current_selection().resource == SelectedGroup("billing")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_enter_opens_the_events_screen_if_the_diagnosed_lag_cause_is_a_broker_failure(
     responses: list[GroupFacts | AdapterError],
 ) -> None:

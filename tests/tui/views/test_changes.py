@@ -87,7 +87,7 @@ async def test_create_topic_form_shows_the_broker_defaults(cluster: Any, kafka: 
         assert validated_creations(kafka) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_create_topic_form_offers_rf_3_on_three_brokers_although_the_default_is_1(
     cluster: Any, kafka: SimulatedCluster
 ) -> None:
@@ -101,7 +101,7 @@ async def test_create_topic_form_offers_rf_3_on_three_brokers_although_the_defau
         assert topic_changes(kafka) == [CreateTopic("fresh", 1, 3, {"min.insync.replicas": "2"})]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_create_topic_form_offers_rf_2_and_says_why_if_only_two_brokers_are_registered(
     cluster: Any, kafka: SimulatedCluster
 ) -> None:
@@ -136,7 +136,7 @@ async def test_submitting_the_form_creates_the_topic_and_opens_its_page(
         await ui.until(lambda: "Created fresh" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_new_topic_is_not_opened_after_the_user_has_navigated_away(
     cluster: Any, kafka: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -185,7 +185,7 @@ async def test_rejected_topic_creation_shows_the_controllers_message(
         assert "fresh" not in kafka.topics
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_create_topic_form_says_nothing_was_created_if_the_preliminary_check_times_out(
     cluster: Any, kafka: SimulatedCluster
 ) -> None:
@@ -240,7 +240,7 @@ async def test_create_topic_form_can_copy_the_equivalent_cli_command(cluster: An
         assert ui.app.clipboard == "ktui topic create fresh --partitions 1 --replication-factor 3 -b h:9092"
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_very_long_topic_name_does_not_push_form_fields_off_the_screen(cluster: Any) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
@@ -249,7 +249,7 @@ async def test_very_long_topic_name_does_not_push_form_fields_off_the_screen(clu
         assert "Retention" in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_create_topic_form_opens_even_if_the_broker_defaults_cannot_be_read(
     kafka: SimulatedCluster,
 ) -> None:
@@ -372,7 +372,7 @@ async def test_topic_deletion_needs_a_second_enter_if_confirmed_before_the_plan_
         await ui.until(lambda: "Deleted payments." in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_confirmed_topic_deletion_is_sent_even_if_the_dialog_is_closed_at_once(
     cluster: Any, kafka: SimulatedCluster
 ) -> None:

@@ -63,7 +63,7 @@ async def test_marked_topics_are_plotted_in_the_same_chart() -> None:
         assert ui.feed.pinned == ()
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_rate_history_is_collected_for_a_charted_topic_until_the_chart_is_closed() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "c")
@@ -77,7 +77,7 @@ async def test_rate_history_is_collected_for_a_charted_topic_until_the_chart_is_
         assert ui.feed.pinned == ()
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_chart_shortcut_charts_the_marked_partitions() -> None:
     async with console(small()) as ui:
         await ui.press("4")

@@ -108,7 +108,7 @@ async def test_enter_on_a_failed_connector_in_the_overview_shows_the_cause_of_th
     await ui.until(lambda: "No partitions have problems" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_connectors_stay_listed_while_the_connect_worker_rebalances(
     stub: StubWorker, ui: Console
 ) -> None:
@@ -120,7 +120,7 @@ async def test_connectors_stay_listed_while_the_connect_worker_rebalances(
     await ui.until(lambda: "rebalancing" not in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_failure_cause_stays_visible_with_a_hundred_connectors_listed(
     stub: StubWorker, ui: Console
 ) -> None:
@@ -146,7 +146,7 @@ async def test_one_keystroke_restarts_the_failed_connector_tasks(stub: StubWorke
     assert len(stub.changes) == 1
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_console_stays_responsive_while_a_connector_restart_request_hangs(
     stub: StubWorker, ui: Console
 ) -> None:
@@ -161,7 +161,7 @@ async def test_console_stays_responsive_while_a_connector_restart_request_hangs(
     await ui.until(lambda: "bad was restarted and is running." in ui.text and "Restarting" not in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_console_warns_if_a_connector_fails_again_after_a_restart(
     stub: StubWorker, ui: Console
 ) -> None:
@@ -237,7 +237,7 @@ async def test_tabs_of_the_connector_page_show_details_without_revealing_the_pas
     assert "password" in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_user_can_jump_from_a_connector_to_its_consumer_group_and_back(ui: Console) -> None:
     await go(ui, "connector bad", CAUSE)
     await ui.press("C")

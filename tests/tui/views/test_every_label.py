@@ -73,7 +73,7 @@ async def check_visible_tables(ui: Console) -> None:
             table.styles.max_height = None
 
 
-@pytest.mark.thorough_except("dotted")
+@pytest.mark.extended(unless=["dotted"])
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
 async def test_labels_differ_and_survive_scrolling_on_every_screen(
     naming: Naming, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
@@ -93,7 +93,7 @@ async def test_labels_differ_and_survive_scrolling_on_every_screen(
                 await check_visible_tables(ui)
 
 
-@pytest.mark.thorough_except("changelog")
+@pytest.mark.extended(unless=["changelog"])
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
 async def test_labels_of_a_long_list_survive_sorting(naming: Naming) -> None:
     async with console(kraft(topic(naming(f"shard{number}"), 1 + number % 2) for number in range(210))) as ui:

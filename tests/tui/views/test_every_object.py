@@ -81,7 +81,7 @@ def filters_for(row, state):
     ]
 
 
-@pytest.mark.thorough_except("changelog")
+@pytest.mark.extended(unless=["changelog"])
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
 async def test_each_object_that_a_row_names_finds_that_row(naming, monkeypatch, tmp_path):
     missed = []
@@ -107,7 +107,7 @@ async def test_each_object_that_a_row_names_finds_that_row(naming, monkeypatch, 
     assert tried > 50
 
 
-@pytest.mark.thorough_except("longest")
+@pytest.mark.extended(unless=["longest"])
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
 async def test_each_object_offers_the_keys_of_its_type_and_shows_its_full_name(naming, monkeypatch, tmp_path):
     checked = set()

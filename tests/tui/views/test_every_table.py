@@ -88,7 +88,7 @@ class Table:
         )
 
 
-@pytest.mark.thorough_except("topics", "groups", "brokers", "topic")
+@pytest.mark.extended(unless=["topics", "groups", "brokers", "topic"])
 @pytest.mark.parametrize("place", list(_table_screens()))
 async def test_every_table_supports_sorting_filtering_export_and_row_marking(
     place: Location, monkeypatch: pytest.MonkeyPatch, tmp_path: Path

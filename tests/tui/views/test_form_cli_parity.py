@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from tests.tui.views.administration import Stage, on_topics, opened
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_reassignment_form_accepts_explicit_replicas_for_a_partition(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     async with on_topics(stage) as ui:

@@ -218,7 +218,7 @@ async def test_offset_reset_form_has_no_file_option_in_the_web_view(
         assert "a file" not in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_offset_reset_form_interprets_a_timestamp_in_the_consoles_time_zone(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
@@ -229,7 +229,7 @@ async def test_offset_reset_form_interprets_a_timestamp_in_the_consoles_time_zon
         await ui.until(lambda: "Target: first record at or after 2025-01-31 09:00:00 UTC-05:00." in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_offset_reset_form_resolves_a_relative_time_when_the_form_is_submitted(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")

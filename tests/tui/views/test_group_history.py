@@ -59,7 +59,7 @@ async def test_group_history_shows_when_the_lag_began_and_which_members_left(
         assert ui.lines[2].startswith("Groups")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_group_history_and_problems_screens_show_the_same_lag_duration(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -98,7 +98,7 @@ async def test_group_history_refreshes_automatically(monkeypatch: pytest.MonkeyP
             await ui.until(lambda count=count: len(calls) == count)  # type: ignore[misc]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_group_history_is_retried_after_a_coordinator_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     errors = [NoResponseError("no answer from \x1b]0;broker\x07")]
 
@@ -120,7 +120,7 @@ async def test_group_history_is_retried_after_a_coordinator_timeout(monkeypatch:
         assert "Lagging since" in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_group_history_stays_visible_with_a_warning_if_a_refresh_fails(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

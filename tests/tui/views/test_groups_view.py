@@ -101,7 +101,7 @@ async def test_cursor_follows_the_group_with_the_highest_time_lag_until_the_user
         assert ui.app.pages.view.current_selection().resource == SelectedGroup("billing")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_group_list_keeps_a_half_typed_filter_when_a_row_is_double_clicked() -> None:
     async with console(small()) as ui:
         await ui.press("6")
@@ -115,7 +115,7 @@ async def test_group_list_keeps_a_half_typed_filter_when_a_row_is_double_clicked
         assert "/bill" in ui.lines[2]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_groups_can_be_filtered_and_sorted() -> None:
     async with console(small()) as ui:
         await ui.press("6")

@@ -32,7 +32,7 @@ def repaints(monkeypatch: pytest.MonkeyPatch) -> list[Widget]:
     return made
 
 
-@pytest.mark.thorough_cases("zookeeper-*")
+@pytest.mark.extended(only=["zookeeper-*"])
 @pytest.mark.parametrize("key", VIEWS)
 @pytest.mark.parametrize("snapshot", [small(), zookeeper(small().topics)], ids=["kraft", "zookeeper"])
 async def test_console_does_not_redraw_while_the_cluster_is_idle(

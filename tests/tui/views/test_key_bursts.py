@@ -81,7 +81,7 @@ async def test_rapidly_typed_text_reaches_the_intended_form_fields() -> None:
         assert values[:2] == ["hello", "4"]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_letters_typed_while_a_form_is_loading_appear_in_its_first_field(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -117,7 +117,7 @@ async def test_text_pasted_right_after_a_slash_goes_to_the_filter() -> None:
         assert ui.lines[2].startswith("orders")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_every_repeat_of_a_held_key_reaches_the_filter() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/" + "x" * 200)

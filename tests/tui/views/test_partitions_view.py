@@ -125,7 +125,7 @@ async def test_screen_of_200_000_partitions_builds_only_the_visible_rows() -> No
         await ui.until(lambda: "the first 10,000 of 200,001 in this order" in ui.lines[2])
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_broker_page_can_be_narrowed_to_leaders_or_to_out_of_sync_replicas() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("2", "enter")
@@ -159,7 +159,7 @@ async def test_broker_page_says_not_found_for_an_unknown_broker_id() -> None:
         assert "Broker 77  not found in this cluster" in ui.lines[2]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_broker_page_shows_the_partition_count_even_on_a_very_large_cluster() -> None:
     async with console(large(66_667, 3, brokers=20)) as ui:
         await ui.press("colon")

@@ -149,7 +149,7 @@ async def test_affected_topics_can_be_filtered_and_opened() -> None:
         assert ui.lines[2].startswith("payments")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_problem_list_says_when_it_shows_only_the_worst_10_000_partitions() -> None:
     short = topic("m", [partition(i, [1, 2, 3], [1]) for i in range(3)])
     topics = TopicMap.of(replace(short, name=one.name) for one in large(6_000, 3).topics)

@@ -51,7 +51,7 @@ async def opened(ui: Console, key: str) -> None:
     await ui.until(lambda: "╭" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_quota_can_be_created_when_the_cluster_has_no_quotas_yet(
     kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
@@ -75,7 +75,7 @@ async def test_quota_can_be_created_when_the_cluster_has_no_quotas_yet(
     assert kafka.quotas == {(("user", "bob"),): {"producer_byte_rate": 20e6}}
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_quota_form_offers_only_the_connection_rate_if_the_entity_is_an_ip(
     kafka: SimulatedCluster, tmp_path: Path
 ) -> None:
@@ -110,7 +110,7 @@ async def test_quota_form_is_prefilled_with_the_selected_entitys_quotas(
     assert kafka.quotas == {ALICE: {"consumer_byte_rate": 1e6}}
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_untouched_quota_fields_do_not_overwrite_a_concurrent_change(
     kafka: SimulatedCluster, tmp_path: Path
 ) -> None:

@@ -43,7 +43,7 @@ async def test_replay_shows_a_recorded_stuck_group_and_failed_connector_task(tmp
         await shows(running, "reports", "warehouse")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_seek_command_in_a_live_console_opens_the_clusters_recording_at_that_time(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -220,7 +220,7 @@ async def test_rolling_restart_counts_a_restarted_broker_as_done_only_after_a_wa
         assert "Next: broker 1." in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_rolling_restart_notices_a_broker_restart_while_another_screen_is_shown(
     brokers: Brokers,
 ) -> None:
@@ -248,7 +248,7 @@ async def test_safe_to_stop_screen_gives_one_verdict_for_stopping_all_marked_nod
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
 
 
-@pytest.mark.thorough_except("b-*")
+@pytest.mark.extended(unless=["b-*"])
 @pytest.mark.parametrize(
     ("typed", "title"), [("1 3", "Nodes 1 and 3 together"), ("b", "Broker 2: yes"), ("3", "Broker 3")]
 )
@@ -314,7 +314,7 @@ async def test_bell_rings_when_the_next_node_is_safe_to_stop(
         await ui.until(lambda: bool(rung))
 
 
-@pytest.mark.thorough_except("size0")
+@pytest.mark.extended(unless=["size0"])
 @pytest.mark.parametrize("size", [(60, 20), (80, 24), (160, 45)])
 async def test_safe_to_stop_check_of_30_brokers_fits_every_terminal_size(
     brokers: Brokers, size: tuple[int, int]
@@ -324,7 +324,7 @@ async def test_safe_to_stop_check_of_30_brokers_fits_every_terminal_size(
         await ui.until(lambda: "Rolling restart" in ui.text and "─ Broker 1: " in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_safe_to_stop_verdict_is_withdrawn_when_the_user_selects_different_nodes(
     brokers: Brokers,
 ) -> None:
@@ -339,7 +339,7 @@ async def test_safe_to_stop_verdict_is_withdrawn_when_the_user_selects_different
         brokers.is_held = False
 
 
-@pytest.mark.thorough_except("nowhere")
+@pytest.mark.extended(unless=["nowhere"])
 @pytest.mark.parametrize("typed", ["1 9", "nowhere"])
 async def test_safe_to_stop_command_reports_an_unknown_node_or_rack(brokers: Brokers, typed: str) -> None:
     async with opened(small()) as ui:
@@ -390,7 +390,7 @@ async def test_safe_to_stop_screen_says_how_to_resume_if_the_console_is_paused(b
         await ui.until(lambda: "paused" not in ui.text and "Checking…" not in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_safe_to_stop_command_keeps_its_node_ids_if_an_admin_operation_has_just_finished(
     brokers: Brokers,
 ) -> None:

@@ -52,7 +52,7 @@ async def test_schemas_screen_lists_subjects_and_shows_what_changed_in_the_lates
             assert "No matches for /nothing" in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_enter_focuses_a_long_schema_for_scrolling_and_escape_returns_to_the_list() -> None:
     with StubRegistry() as stub:
         stub.add_subject("a", order(*({**CURRENCY, "name": f"field_{number:02}"} for number in range(40))))
@@ -66,7 +66,7 @@ async def test_enter_focuses_a_long_schema_for_scrolling_and_escape_returns_to_t
             await ui.until(lambda: "─ b  version 1" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_schemas_are_fetched_only_for_the_subjects_on_screen() -> None:
     with StubRegistry() as stub:
         names = [f"topic-{number:04}-value" for number in range(5_000)]
@@ -86,7 +86,7 @@ async def test_schemas_are_fetched_only_for_the_subjects_on_screen() -> None:
             assert len(requested) <= 2 * rows
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_hanging_schema_registry_does_not_block_the_console(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(view, "TIMEOUT_S", SHORT_TIMEOUT_S)
     with StubRegistry() as stub:

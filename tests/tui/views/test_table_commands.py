@@ -91,7 +91,7 @@ def test_an_empty_topic_has_no_last_write_time() -> None:
     assert LastWrites({"orders": None}).cell("orders", 0).value is None
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.parametrize(("screen", "column"), [("topics", "partitions"), ("partitions", "leader")])
 async def test_table_export_includes_all_rows_even_if_only_the_first_10_000_are_shown(
     screen: str, column: str

@@ -239,7 +239,7 @@ async def test_topic_size_column_shows_denied_if_describing_log_dirs_is_denied()
         assert "denied" in ui.line_with("payments")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_list_of_over_60_000_topics_can_be_filtered_and_sorted() -> None:
     async with console(large(66_667, 3)) as ui:
         await ui.press("3")

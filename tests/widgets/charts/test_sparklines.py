@@ -146,7 +146,7 @@ def test_past_and_live_rates_are_drawn_in_one_style() -> None:
     assert rate_cell("8", (8.0, 8.0)) != rate_cell("8", (LowerBound(8), 8.0))
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_new_sample_in_fifty_sparklines_writes_less_than_12_kb_to_the_terminal() -> None:
     command = [sys.executable, str(ROOT / "tests/widgets/charts/sparkline_app.py")]
     with Terminal(command, env={"COLORTERM": "truecolor"}) as terminal:

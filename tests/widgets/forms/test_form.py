@@ -250,7 +250,7 @@ async def test_form_buttons_stay_visible_with_many_fields_and_a_long_preview() -
         assert app.form.query_one("#send").region.bottom < 24
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_long_form_scrolls_to_keep_the_focused_field_visible() -> None:
     fields = (FIELDS[0], *(FieldSpec(f"f{number}", f"Field {number}") for number in range(20)))
     app = FormApp(fields=fields)

@@ -41,7 +41,7 @@ def test_outdated_screen_updates_are_skipped_when_a_stalled_terminal_recovers(tm
         assert terminal.bytes_received - before < 8 * FRAME_BYTES
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_terminal_that_sends_no_acknowledgements_still_receives_screen_updates(tmp_path: Path) -> None:
     with counting(tmp_path / "notes", acknowledges=False) as terminal:
         terminal.wait_for("0", 30)

@@ -109,7 +109,7 @@ async def test_keys_typed_while_a_dialog_opens_reach_it_in_order() -> None:
         assert app.dialog_results == [True]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_dialog_opened_programmatically_receives_keystrokes_typed_before_it_appears() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:

@@ -210,7 +210,7 @@ def faults_to_try(
     return [*(case for case in cases if case[0] in writes), *sweep(reads, one_in=3)]
 
 
-@pytest.mark.thorough_cases("reassign?with*", "set-user?by*", *PAUSING)
+@pytest.mark.extended(only=["reassign?with*", "set-user?by*", *PAUSING])
 @EVERY
 def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_fails(trials: Trials) -> None:
     failures = []
@@ -227,7 +227,7 @@ def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_f
     assert not failures, "\n".join(failures)
 
 
-@pytest.mark.thorough_except("create-topic", "delete-topic", "produce")
+@pytest.mark.extended(unless=["create-topic", "delete-topic", "produce"])
 @EVERY
 def test_reported_outcome_matches_the_cluster_state_if_random_steps_of_a_change_fail(trials: Trials) -> None:
     steps = trials.run_without_faults().steps

@@ -88,7 +88,7 @@ def test_every_reader_reports_a_sample_of_flipped_header_bits(base: int, monkeyp
     run_virtual(check_bits(*filled(chance.randrange(5)), base, bits, lambda _: READERS), monkeypatch)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @every_codec
 @every_place
 def test_every_flipped_header_bit_is_reported(base: int, codec: int, monkeypatch) -> None:
@@ -99,7 +99,7 @@ def test_every_flipped_header_bit_is_reported(base: int, codec: int, monkeypatch
     )
 
 
-@pytest.mark.thorough_cases("all")
+@pytest.mark.extended(only=["all"])
 @pytest.mark.parametrize(
     "bits", [[7 * 8, 7 * 8 + 3, 7 * 8 + 4, 9 * 8], UNCHECKED_BITS], ids=["sample", "all"]
 )
@@ -125,7 +125,7 @@ def test_a_segment_that_overlaps_the_previous_one_is_reported(monkeypatch) -> No
     run_virtual(check_bits(*filled(segments=2), END, [7 * 8 + 3], lambda _: READERS), monkeypatch)
 
 
-@pytest.mark.thorough_except("*-none-4096")
+@pytest.mark.extended(unless=["*-none-4096"])
 @pytest.mark.parametrize("size", [61, 512, 4096])
 @every_codec
 @every_place
@@ -142,7 +142,7 @@ def test_every_reader_delivers_both_sides_of_a_zeroed_block(
             check(run_virtual(read(cluster), monkeypatch), log, range(base, stop), (name, skipped))
 
 
-@pytest.mark.thorough_except("*-20-none")
+@pytest.mark.extended(unless=["*-20-none"])
 @every_codec
 @pytest.mark.parametrize("base", [10, 20, 110])
 @pytest.mark.parametrize("segments", [1, 2])

@@ -52,7 +52,7 @@ def write_history(log: SimulatedPartition, chance: random.Random, steps: int = 3
     return kinds
 
 
-@pytest.mark.thorough_except("[0-2]")
+@pytest.mark.extended(unless=["[0-2]"])
 @pytest.mark.parametrize("seed", range(40))
 def test_compaction_transactions_and_legacy_formats_are_never_damage(seed: int, monkeypatch) -> None:
     chance = random.Random(seed)
@@ -86,7 +86,7 @@ def with_holes(partitions: int = 1) -> SegmentCluster:
     return cluster
 
 
-@pytest.mark.thorough_except("[1-4]-*")
+@pytest.mark.extended(unless=["[1-4]-*"])
 @pytest.mark.parametrize("event", ["election", "retention", "cleaning", "append", "throttle"])
 @pytest.mark.parametrize("fetches", range(1, 14))
 def test_an_event_between_any_two_fetches_is_not_damage(fetches: int, event: str, monkeypatch) -> None:

@@ -43,7 +43,7 @@ MOST_PARTITIONS = 1_000_000
 
 def seeds(count: int) -> list[object]:
     """Return seeds. Each takes seconds, so only `test-all` runs more than the first."""
-    return [0, *(pytest.param(seed, marks=pytest.mark.matrix) for seed in range(1, count))]
+    return [0, *(pytest.param(seed, marks=pytest.mark.extended) for seed in range(1, count))]
 
 
 def apply_events(events: list[ClusterEvent], topics: dict[str, TopicState]) -> None:

@@ -234,7 +234,7 @@ async def test_unchanged_offset_responses_are_not_decoded(monkeypatch: pytest.Mo
         assert "t00500" in cluster.rates.hot.tracks
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_offset_requests_for_idle_topics_are_reused_until_a_topic_is_added_or_becomes_active(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -318,7 +318,7 @@ async def test_broker_rates_are_unknown_if_missing_permissions_may_hide_all_topi
         assert view.spark(1, 1) == (None,)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_total_rates_of_a_large_cluster_are_unknown_until_all_topics_are_sampled() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     moved = dict.fromkeys((each.name for each in topics), 100)

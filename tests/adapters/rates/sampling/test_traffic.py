@@ -81,7 +81,7 @@ class SimulatedPool(StubPool):
         return {}
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("partitions", "per_topic", "brokers", "active", "warm_s"),
     [(10_000, 20, 6, 100, 6), (10_000, 3, 6, 1_000, 6), (200_000, 3, 30, 500, 40)],

@@ -15,7 +15,7 @@ from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, group, groups
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.extended
 
 GROUPS: Final = 2_000
 PARTITIONS: Final = 50

@@ -317,7 +317,7 @@ def test_share_of_a_key_is_not_inflated_if_only_some_partitions_are_sampled(
     assert (stats.keys[0].share, stats.coverage) == pytest.approx((1 / 50, 0.1))
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_key_sampling_of_ten_thousand_partitions_needs_a_bounded_number_of_fetches(
     cluster: TwoBrokerCluster, sample: Sample
 ) -> None:

@@ -22,7 +22,7 @@ from tests.support.searches import key_option, offsets, search_with
 from tests.tui.scripted_tail import record
 
 SEED = int(os.environ.get("KTUI_TEST_SEED", "1"))
-SIZES = [2 * len(WRAPPERS), pytest.param(500, marks=pytest.mark.thorough)]
+SIZES = [2 * len(WRAPPERS), pytest.param(500, marks=pytest.mark.extended)]
 """The numbers of topics. Each has ten searches, and up to three more if its keys are binary."""
 
 

@@ -61,7 +61,7 @@ TERMS = """
 """
 
 
-@pytest.fixture(autouse=True, params=[0, pytest.param(4, marks=pytest.mark.thorough)])
+@pytest.fixture(autouse=True, params=[0, pytest.param(4, marks=pytest.mark.extended)])
 def scans_bytes_early(request, monkeypatch):
     monkeypatch.setattr(matcher, "_DECODED_FIRST", request.param)
 

@@ -34,7 +34,7 @@ def audited(directory: Path) -> list[tuple[str, str | None, str | None]]:
     return [(line["operation"], line["cluster_id"], line.get("outcome")) for line in lines]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_schemas_can_be_changed_with_only_a_registry_url_and_no_broker_address(
     run: Run, tmp_path: Path
 ) -> None:
@@ -65,7 +65,7 @@ def test_schemas_can_be_changed_with_only_a_registry_url_and_no_broker_address(
     ]
 
 
-@pytest.mark.thorough_except("other-3")
+@pytest.mark.extended(unless=["other-3"])
 @pytest.mark.parametrize(("expected", "code"), [(CLUSTER, 0), ("other", 3)])
 def test_connector_pause_is_refused_if_the_connect_worker_reports_an_unexpected_cluster_id(
     run: Run, tmp_path: Path, expected: str, code: int

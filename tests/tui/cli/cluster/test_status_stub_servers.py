@@ -69,7 +69,7 @@ async def test_broker_table_says_refusing_like_the_console_but_a_pipe_keeps_its_
     assert f":{closed_port}  {state} " in text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_status_reports_the_cluster_as_unreachable_if_all_advertised_ports_are_closed(
     closed_port: int, capsys: pytest.CaptureFixture[str]
 ) -> None:

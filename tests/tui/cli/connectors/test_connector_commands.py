@@ -53,7 +53,7 @@ def test_connector_list_shows_running_and_failed_task_counts_in_text_and_json(st
     }
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_connector_restart_with_json_prints_the_connector_even_if_nothing_was_restarted(
     stub: StubWorker, tmp_path: Path
 ) -> None:
@@ -65,7 +65,7 @@ def test_connector_restart_with_json_prints_the_connector_even_if_nothing_was_re
     assert [each["name"] for each in json.loads(done.stdout)["connectors"]] == ["good"]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_connector_create_sends_the_initial_state_given_in_the_json_file(
     stub: StubWorker, tmp_path: Path
 ) -> None:
@@ -93,7 +93,7 @@ def test_connector_describe_shows_why_a_task_failed_without_revealing_secrets(st
     assert "hunter2" not in done.stdout + as_json
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_connector_list_reads_the_connect_worker_url_from_the_profile(
     stub: StubWorker, tmp_path: Path
 ) -> None:
@@ -110,7 +110,7 @@ def test_connector_list_reads_the_connect_worker_url_from_the_profile(
     assert "profiles.a.kafka_connect: must be a URL such as http://" in done.stderr
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_connector_list_merges_several_connect_clusters(stub: StubWorker, tmp_path: Path) -> None:
     with StubWorker() as other:
         other.login = "Basic bWU6aHVudGVyMg=="
@@ -139,7 +139,7 @@ def test_connector_list_merges_several_connect_clusters(stub: StubWorker, tmp_pa
     assert [fault["where"] for fault in document["faults"]] == [other.url]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_unknown_connector_or_invalid_worker_url_prints_a_one_line_error(stub: StubWorker) -> None:
     done = ktui("connector", "describe", "nope", "--kafka-connect", stub.url)
     assert (done.returncode, done.stderr) == (1, f"ktui: There is no connector nope at {stub.url}.\n")

@@ -60,7 +60,7 @@ def test_replay_without_a_terminal_prints_the_last_recorded_status_with_utc_time
     assert "Controller  101" in done.stdout
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_replay_warns_if_no_data_was_recorded_at_the_requested_time(tmp_path: Path) -> None:
     path = tmp_path / "interrupted.ktui"
     for begins_s in (0, 10_000):
@@ -75,7 +75,7 @@ def test_replay_warns_if_no_data_was_recorded_at_the_requested_time(tmp_path: Pa
     assert "No data was received at that time. The state below is from 2h earlier." in unknown.stdout
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_replay_interprets_the_start_time_as_utc(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "22:14", TZ="America/New_York")
     assert ", showing 2023-11-14T22:14:00+00:00\n" in done.stdout
@@ -174,7 +174,7 @@ def test_record_command_does_not_overwrite_a_file_that_is_not_a_recording(tmp_pa
     assert thesis.read_text() == "my thesis"
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_recording_an_unreachable_cluster_leaves_no_file(tmp_path: Path) -> None:
     done = ktui("record", str(tmp_path / "new.ktui"), "-b", closed_port(), "--timeout", "1")
     assert done.returncode == 2
@@ -188,7 +188,7 @@ def test_demo_prints_text_when_there_is_no_terminal() -> None:
     assert "3 of 3 up" in done.stdout
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_closed_pipe_does_not_change_the_replay_exit_code(path: Path) -> None:
     assert ktui("replay", str(path)).returncode == 1
     assert shell(f"ktui replay '{path}' | true").returncode == 1

@@ -198,7 +198,7 @@ def test_key_or_value_equal_to_the_null_marker_is_parsed_as_null() -> None:
     ]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_line_that_spans_two_thousand_reads_is_one_record() -> None:
     records = InputRecords(TextLineParser(), Chunks([b"x" * 16_384] * 2_000))
     assert list(map(len, await values(records))) == [16_384 * 2_000]

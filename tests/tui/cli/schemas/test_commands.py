@@ -115,7 +115,7 @@ def test_schema_show_uses_colours_on_a_terminal() -> None:
     assert "\x1b[2J" not in "".join(coloured)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_schema_show_prints_references_on_standard_error() -> None:
     with StatefulRegistry() as server:
         server.add("item", order())
@@ -135,7 +135,7 @@ def test_schema_show_prints_references_on_standard_error() -> None:
         assert report["referenced_by"] == [{"subject": "cart", "version": 1}]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_schema_compatibility_prints_the_effective_level(stub: StubRegistry) -> None:
     assert run(stub, "compatibility").stdout == "BACKWARD\n"
     assert run(stub, "compatibility", "orders-value").stdout == "FULL\n"
@@ -221,7 +221,7 @@ def test_schema_check_reports_whether_a_file_is_compatible(stub: StubRegistry, t
     assert (done.returncode, done.stdout.partition(",")[0]) == (0, "Subject new-value does not exist yet")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_schema_list_reports_why_a_registry_request_failed(stub: StubRegistry) -> None:
     stub.pause.clear()
     done = run(stub, "list", "--timeout", "0.2")
@@ -240,7 +240,7 @@ def test_schema_list_exits_2_if_no_schema_registry_is_configured() -> None:
     assert done.stderr.startswith("ktui: no Schema Registry specified. Use --schema-registry URL")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_schema_register_fails_if_the_file_is_unreadable_or_its_type_cannot_be_inferred(
     stub: StubRegistry, tmp_path: Path
 ) -> None:
@@ -251,7 +251,7 @@ def test_schema_register_fails_if_the_file_is_unreadable_or_its_type_cannot_be_i
     assert "cannot be read" in done.stderr
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_avro_schema_in_a_json_file_is_registered_as_avro(tmp_path: Path) -> None:
     file = tmp_path / "order.json"
     file.write_text(json.dumps(order()))

@@ -389,7 +389,7 @@ def test_topic_description_lists_its_leaderless_partitions() -> None:
     assert seen.leaderless == (0,)
 
 
-@pytest.mark.thorough_except("words[029]-*")
+@pytest.mark.extended(unless=["words[029]-*"])
 @pytest.mark.parametrize(
     ("words", "code", "message"),
     [

@@ -46,7 +46,7 @@ async def test_brokers_screen_selects_the_missing_broker_when_first_opened_after
         assert selected(shown) == "1"  # The outage has already been shown.
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_enter_shows_the_worst_partitions_of_a_missing_broker_first() -> None:
     async with console(without_broker_2(small()), size=(120, 40), first_screen="brokers") as shown:
         await shown.press("enter")

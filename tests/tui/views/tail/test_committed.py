@@ -45,7 +45,7 @@ async def test_tail_opened_from_a_group_keeps_the_cursor_at_the_committed_offset
         assert "998" in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_reopened_tail_of_a_group_restarts_only_if_the_committed_offset_has_advanced(
     tails: Tails,
 ) -> None:

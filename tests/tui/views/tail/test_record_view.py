@@ -51,7 +51,7 @@ async def test_record_page_cycles_through_formatted_raw_and_hex_views(tails: Tai
         assert ui.lines[2].startswith("orders  key = c42")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_arrow_key_opens_the_adjacent_record_even_if_it_does_not_match_the_filter(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await open_record(ui, tails.last, record(17))
@@ -86,7 +86,7 @@ def files_in(directory: Path) -> list[Path]:
     return list(directory.iterdir())
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_record_export_reports_an_error_if_the_full_value_cannot_be_fetched(
     tails: Tails, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -102,7 +102,7 @@ async def test_record_export_reports_an_error_if_the_full_value_cannot_be_fetche
         assert files_in(tmp_path) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_record_page_shows_an_error_message_if_the_decoder_raises_unexpectedly(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -65,7 +65,7 @@ async def test_resend_form_says_which_consumer_groups_will_receive_a_duplicate(
         assert sent == [NewRecord(b'{"order":1562,"amount":1940}', b"c42", PAID.headers, 1, number=0)]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_resend_from_the_record_page_uses_the_displayed_record(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
@@ -103,7 +103,7 @@ async def test_resend_form_does_not_open_before_the_first_record_is_read(tails: 
         await ui.until(lambda: "No record is selected" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_resend_form_warns_of_newer_records_only_when_sending_to_the_original_partition(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
@@ -116,7 +116,7 @@ async def test_resend_form_warns_of_newer_records_only_when_sending_to_the_origi
         assert "newer records" not in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_resend_form_updates_its_count_of_newer_records_with_the_same_key_while_open(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:

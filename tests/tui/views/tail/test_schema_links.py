@@ -40,7 +40,7 @@ async def test_schema_shortcut_opens_the_schema_version_that_a_record_was_writte
         await ui.until(lambda: "orders-value  version 1, schema 1" in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_schema_opened_from_a_record_shows_which_topic_the_record_came_from(
     tails: Tails, server: StatefulRegistry
 ) -> None:
@@ -52,7 +52,7 @@ async def test_schema_opened_from_a_record_shows_which_topic_the_record_came_fro
         assert "t tail topic" in ui.keys
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_opening_a_records_schema_shows_an_error_if_the_registry_does_not_have_it(
     tails: Tails, server: StatefulRegistry
 ) -> None:
@@ -62,7 +62,7 @@ async def test_opening_a_records_schema_shows_an_error_if_the_registry_does_not_
         await ui.until(lambda: "Schema 9 was not found: schema 9 is not in the registry." in ui.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_record_without_a_schema_id_offers_no_schema_shortcut(
     tails: Tails, server: StatefulRegistry
 ) -> None:
@@ -73,7 +73,7 @@ async def test_record_without_a_schema_id_offers_no_schema_shortcut(
         assert "This record has no schema ID." in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 @pytest.mark.parametrize(("width", "page_keys"), [(80, "t tail topic"), (100, "t tail topic  v schema")])
 async def test_schema_shortcut_is_offered_where_it_fits_and_works_on_the_topic_page(
     server: StatefulRegistry, width: int, page_keys: str

@@ -49,7 +49,7 @@ async def test_matches_stay_listed_after_the_user_stops_a_long_record_search(tai
         assert "payments" in ui.line_with("+1.2s")
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_search_by_trace_id_can_be_started_from_the_record_page(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await publish_tail(

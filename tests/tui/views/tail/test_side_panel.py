@@ -22,7 +22,7 @@ def numbered(first: int, end: int) -> list[Record]:
     return [record(n, value=b"no %d;" % n) for n in range(first, end)]
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_side_panel_updates_after_a_topic_switch_even_if_partition_and_offset_are_the_same(
     tails: Tails,
 ) -> None:
@@ -39,7 +39,7 @@ async def test_side_panel_updates_after_a_topic_switch_even_if_partition_and_off
         assert '"from": "orders"' not in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_side_panel_is_cleared_when_the_filter_changes(tails: Tails) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
         await publish_tail(ui, tails.last, [record(0, b"c46", b'{"of":"c46"}')])
@@ -48,7 +48,7 @@ async def test_side_panel_is_cleared_when_the_filter_changes(tails: Tails) -> No
         assert "c46" not in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_side_panel_decodes_the_record_when_its_schema_arrives(tails: Tails) -> None:
     with StubRegistry() as stub:
         stub.add(7, {}, "JSON")

@@ -36,7 +36,7 @@ async def test_tail_in_follow_mode_restarts_when_reopened_after_timing_out_in_th
         assert "Stopped after" not in ui.text
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_tail_that_timed_out_in_the_background_can_be_resumed_from_its_last_offsets(
     tails: Tails,
 ) -> None:
@@ -68,7 +68,7 @@ async def stop_in_background(ui: Console) -> TailView:
     return view
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_filter_and_rate_limit_set_on_a_stopped_tail_apply_when_it_resumes(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await publish_tail(ui, tails.last, places=(PartitionPosition(0, 0, 17, 17, is_read=True),))
@@ -85,7 +85,7 @@ async def test_filter_and_rate_limit_set_on_a_stopped_tail_apply_when_it_resumes
         )
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_setting_a_start_position_restarts_a_stopped_tail(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await publish_tail(ui, tails.last, numbered(0, 3))

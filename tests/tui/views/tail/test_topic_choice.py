@@ -16,7 +16,7 @@ from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 async def test_user_can_return_from_the_topic_picker_to_the_running_tail(
     tails: Tails,
 ) -> None:

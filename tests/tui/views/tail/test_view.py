@@ -132,7 +132,7 @@ async def test_search_without_results_suggests_replacing_a_colon_with_an_equals_
         assert "status:failed is searched as text; for a field, write status=failed" in ui.text
 
 
-@pytest.mark.thorough_except("*key^=c4", "*two?words")
+@pytest.mark.extended(unless=["*key^=c4", "*two?words"])
 @pytest.mark.parametrize(
     ("command", "text"),
     [

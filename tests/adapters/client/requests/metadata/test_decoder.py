@@ -98,7 +98,7 @@ def test_metadata_decoder_does_not_report_reordered_topics_as_changed() -> None:
     assert (result.changed, result.removed) == ([], [])
 
 
-@pytest.mark.thorough_except("0", "1", "2", "3")
+@pytest.mark.extended(unless=["0", "1", "2", "3"])
 @pytest.mark.parametrize("seed", range(20))
 def test_applying_successive_metadata_diffs_gives_the_same_state_as_a_full_decode(seed: int) -> None:
     rng = random.Random(seed)

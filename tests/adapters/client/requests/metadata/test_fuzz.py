@@ -35,7 +35,7 @@ def by_kio(version: int, data: bytes) -> Any:
         return None
 
 
-@pytest.mark.thorough_except("4", "12")
+@pytest.mark.extended(unless=["4", "12"])
 @pytest.mark.parametrize("version", [1, 4, 5, 7, 8, 9, 10, 12, 13])
 def test_corrupted_metadata_that_still_decodes_gives_the_same_partitions_as_kio(version: int) -> None:
     rng = random.Random(version)
