@@ -276,23 +276,13 @@ def command_workload(arguments: list[str]) -> None:
 
 
 def command_test(arguments: list[str]) -> None:
-    """Run the tests, including those on a KRaft and a ZooKeeper cluster"""
-    log_step(
-        "all tests take about 20 minutes on two cores. To run fewer, name a file or directory, as in "
-        "`python3 dev.py test tests/widgets`"
-    )
-    markers = "not thorough and not matrix"
-    exec_tests("--durations=40", "-m", markers, *arguments)
-
-
-def command_unit(arguments: list[str]) -> None:
-    """Run the tests that need no servers"""
+    """Run the quick tests, and the core on KRaft and ZooKeeper (a path or --tier slow runs slow tests)"""
     exec_tests(*arguments)
 
 
 def command_test_all(arguments: list[str]) -> None:
-    """Run all but the soak tests on all Kafka versions and setups (--shard NAME runs one part)"""
-    exec_tests("-m", "matrix or not matrix", *arguments)  # Without -m, tests on servers are left out.
+    """Also run other versions, setups and long faults (takes hours; --shard NAME runs one part)"""
+    exec_tests("--tier", "all", *arguments)
 
 
 def command_bench(arguments: list[str]) -> None:
@@ -306,7 +296,7 @@ def command_bench_peers(arguments: list[str]) -> None:
 
 
 def command_release_check(arguments: list[str]) -> None:
-    """Run or resume the release gate (takes hours; --jobs N runs checks side by side, and --status shows results)"""
+    """Run the release gate, or only the named checks"""
     exec_module("tests.tools.release_check", *arguments)
 
 
@@ -318,7 +308,7 @@ def command_mutate(arguments: list[str]) -> None:
 
 
 def command_lint(arguments: list[str]) -> None:
-    """Check lint rules and formatting with ruff"""
+    """Check ruff's rules, the formatting, the style rules and the import contracts"""
     with locked_venv():
         run_check("ruff found problems", VENV / "bin" / "ruff", "check", *arguments)
         # Only through the links does ruff see that `ktui.adapters` is no foreign package.
@@ -331,6 +321,8 @@ def command_lint(arguments: list[str]) -> None:
             "--check",
             *arguments,
         )
+        run_check("the code breaks a style rule", PYTHON, "-m", "tools.style_rules")
+        run_check("an import breaks a contract in pyproject.toml", VENV / "bin" / "lint-imports", "--no-logo")
 
 
 def command_format(arguments: list[str]) -> None:
@@ -345,13 +337,6 @@ def command_types(arguments: list[str]) -> None:
     with locked_venv():
         for targets in ([], ["dev.py", "tools"]):
             run_check("mypy found type errors", VENV / "bin" / "mypy", *targets, *arguments)
-
-
-def command_layers(arguments: list[str]) -> None:
-    """Check the import contracts between packages"""
-    with locked_venv():
-        os.chdir(ROOT)
-        exec_command([VENV / "bin" / "lint-imports", *arguments])
 
 
 def command_shots(arguments: list[str]) -> None:

@@ -23,10 +23,11 @@ from tests.support.virtual_clock import CLOCK
 from ktui.adapters.common import running_work, steps
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 from ktui.widgets.text.labels import KNOWN_NAMES
-from tests.support import other_work, patience, sweeps
+from tests.support import other_work, patience, textual_shortcuts
 from tests.support.idle_loop import use_idle_detection
 from tests.support.parsed_styles import parse_styles_once
 from tests.support.programs.commands import enable_forks
+from tests.support.tiers import needs_servers
 
 pytest_plugins = [
     "pytester",
@@ -35,10 +36,9 @@ pytest_plugins = [
     "tests.support.scheduling",
     "tests.support.preflight",
     "tests.support.shards",
-    "tests.support.thorough",
+    "tests.support.slow_tests",
 ]
 
-REAL_SERVERS = ("integration", "matrix")
 REAL_SERVERS_TIMEOUT_S = 1800
 PHASES = ("kraft", "combined", "zookeeper", "own clusters", "no servers")
 """The order of the tests, which keeps those that share a cluster together."""
@@ -55,7 +55,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Hide the user's settings, and exclude tests on real servers from a plain `pytest` run."""
+    """Hide the user's settings."""
     reject_missing_paths(config)
     for name in list(os.environ):
         if name in HIDDEN or (name.startswith(HIDDEN_PREFIXES) and not name.startswith("KTUI_TEST_")):
@@ -69,10 +69,6 @@ def pytest_configure(config: pytest.Config) -> None:
     for name in XDG_VARIABLES:
         os.environ[name] = str(directory / name.lower())
         Path(os.environ[name]).mkdir(mode=0o700)
-    has_no_paths = config.args_source is not pytest.Config.ArgsSource.ARGS
-    if has_no_paths and not config.option.markexpr:
-        config.option.markexpr = " and ".join(f"not {marker}" for marker in REAL_SERVERS)
-    sweeps.is_thorough = "not thorough" not in config.option.markexpr
 
 
 def reject_missing_paths(config: pytest.Config) -> None:
@@ -85,16 +81,6 @@ def reject_missing_paths(config: pytest.Config) -> None:
 def pytest_unconfigure(config: pytest.Config) -> None:
     """Remove the temporary directories that replaced the user's."""
     shutil.rmtree(config.stash.get(temporary_root, Path("/nonexistent")), ignore_errors=True)
-
-
-def pytest_report_header(config: pytest.Config) -> str:
-    """Show the marker selection, so that a partial run is not mistaken for a full one."""
-    return f"selected by marker: {config.option.markexpr or 'everything'}"
-
-
-def needs_servers(item: pytest.Item) -> bool:
-    """Return whether the test starts real servers."""
-    return any(marker.name in REAL_SERVERS for marker in item.iter_markers())
 
 
 def phase_of(item: pytest.Item) -> str:
@@ -167,12 +153,12 @@ def pytest_collection_finish() -> None:
     """Freeze the collected tests and their modules, so that the garbage collector does not keep scanning them."""
     gc.collect()
     gc.freeze()
-    collect_with_short_pauses()  # ktui enables this, so it would start with the first test of a command.
 
 
 @pytest.fixture(autouse=True)
 def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Clear what earlier tests left behind, and speed up the tests that need no servers."""
+    collect_with_short_pauses()  # A command that ran in this process has changed the thresholds.
     KNOWN_NAMES.clear()
     running_work._RUNNING.clear()
     running_work.take_interruptions()
@@ -185,6 +171,8 @@ def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatc
     use_empty_home(request.config.stash[temporary_root], monkeypatch)
     use_idle_detection(monkeypatch)
     parse_styles_once(monkeypatch)
+    textual_shortcuts.cache_lookups(monkeypatch)
+    textual_shortcuts.paint_on_demand(monkeypatch, request.path)
     # Computing takes no virtual time, so long work would never yield to other tasks.
     reads = itertools.count()
     monkeypatch.setattr(steps, "monotonic", lambda: time.monotonic() + next(reads) * steps.STEP_S / 20)

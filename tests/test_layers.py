@@ -1,4 +1,4 @@
-"""The import contracts hold, and each of them catches a violation."""
+"""Each import contract that `dev.py lint` checks catches a violation."""
 
 from __future__ import annotations
 
@@ -86,11 +86,6 @@ def contracts() -> list[dict[str, Any]]:
     return found
 
 
-def test_source_code_satisfies_every_import_linter_contract() -> None:
-    done = lint(ROOT)
-    assert done.returncode == 0, done.stdout + done.stderr
-
-
 def test_every_import_contract_is_tested_with_a_deliberate_violation() -> None:
     assert {contract["id"] for contract in contracts()} == {contract for contract, _, _ in PLANTS}
 
@@ -121,12 +116,3 @@ def test_each_import_linter_contract_reports_a_deliberately_forbidden_import(
     contract = PLANTS[number][0]
     (name,) = [each["name"] for each in contracts() if each["id"] == contract]
     assert re.search(rf"\bplanted_{number}\b", found[name])
-
-
-def test_no_module_imports_a_test_file() -> None:
-    """Shared code belongs in a helper module, so that editing one test file cannot break another."""
-    pattern = re.compile(
-        r"^\s*(?:from|import) tests[\w.]*(?:\.| import (?:\([^)]*?|[\w, ]*?))\btest_\w+", re.MULTILINE
-    )
-    files = (ROOT / "tests").rglob("*.py")
-    assert [str(file) for file in files if pattern.search(file.read_text(encoding="utf-8"))] == []

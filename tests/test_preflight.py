@@ -36,7 +36,7 @@ def test_failed_download_ends_the_run_with_the_reason(monkeypatch):
     monkeypatch.setattr(preflight, "class_path", download)
     options = SimpleNamespace(collectonly=False, basetemp="given")
     config = SimpleNamespace(option=options, get_terminal_writer=lambda: SimpleNamespace(line=print))
-    with pytest.raises(pytest.UsageError, match=r"dev\.py unit.*\n.*no network"):
+    with pytest.raises(pytest.UsageError, match=r"not integration.*\n.*no network"):
         preflight.pytest_sessionstart(SimpleNamespace(config=config))
 
 

@@ -19,7 +19,7 @@ from tests.support.scheduling import may_start_servers
 
 MEMORY_DISK: Final = Path("/dev/shm")
 NEEDED_BYTES: Final = 1 << 30
-_WITHOUT_SERVERS: Final = "`python3 dev.py unit` runs the tests that need no servers"
+_WITHOUT_SERVERS: Final = "`python3 dev.py test -m 'not integration'` runs the tests that need no servers"
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -23,9 +23,9 @@ ROUNDS: Final = 10
 """More rounds than any layout needs to settle."""
 
 
-@pytest.mark.extended(only=[
-    "kraft_healthy-*", "zookeeper_healthy-*", "kraft_broker_missing-smallest", "production-smallest"
-])
+@pytest.mark.extended(
+    only=["kraft_healthy-*", "zookeeper_healthy-*", "kraft_broker_missing-smallest", "production-smallest"]
+)
 @pytest.mark.extended(unless=["*-smallest", "kraft_broker_missing-all", "production-all"])
 @pytest.mark.parametrize("sizes", ["smallest", "all"])
 @pytest.mark.parametrize("make", ALL, ids=lambda make: make.__name__)

@@ -19,7 +19,7 @@ from tests.tools.mutation.runner import OUTPUT, run_pytest
 from tests.tools.mutation.selection import LATEST, SELECTED
 from tests.tools.mutation.verdict import catching_test
 
-REQUIRED: Final = "not thorough and not matrix and not integration"
+REQUIRED: Final = ("--tier=ci", "-m", "not integration")
 DECLARATION_TESTS: Final = ("tests/adapters/changes/test_registry.py",)
 """Tests that inspect classes and constants without running their code, which leaves no trace."""
 CLOSEST_FILES = 3
@@ -114,7 +114,7 @@ class Workspace:
         return [latest] if (latest := (self._copy / LATEST).read_text()) else tests
 
     def _pytest(self, files: list[str], *options: str, timeout_s: float | None = None) -> int:
-        return run_pytest(self._copy, ["-q", "-m", REQUIRED, *options, *files], timeout_s)
+        return run_pytest(self._copy, ["-q", *REQUIRED, *options, *files], timeout_s)
 
 
 def _replace(file: Path, source: str) -> None:
