@@ -61,9 +61,6 @@ def parse(arguments: Sequence[str]) -> tuple[argparse.Namespace, set[str]]:
         help="require or skip the slow runs under valgrind (default: run them if it is installed)",
     )
     parser.add_argument(
-        "--record", action="store_true", help="save the ratios of improved counts, which later runs must keep"
-    )
-    parser.add_argument(
         "--explain", action="store_true", help="only list the functions whose calls changed most"
     )
     options = parser.parse_args(arguments)
@@ -96,8 +93,6 @@ def main(arguments: Sequence[str]) -> int:
             print(error, flush=True)
             continue
         for name in new:
-            if options.record:
-                limits.record(limits.compare(name, new[name], old[name]))
             comparisons += (row := list(limits.compare(name, new[name], old[name])))
             print(table.row(row), flush=True)
     print("", *table.notes(comparisons), sep="\n")

@@ -38,7 +38,7 @@ def notes(comparisons: Sequence[Comparison]) -> Iterator[str]:
         if each.fails:
             yield f"! {ratio}"
         elif each.is_loose:
-            yield f"  {ratio} Lower it {'in accepted.toml' if each.reason else 'with --record'}."
+            yield f"  {ratio} Lower it in accepted.toml."
 
 
 def largest_changes(scenario: str, new: Mapping[str, int], old: Mapping[str, int]) -> Iterator[str]:

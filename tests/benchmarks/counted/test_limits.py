@@ -13,7 +13,6 @@ from tests.support.compare.expected import LAST_RELEASE
 @pytest.fixture
 def directory(tmp_path):
     (tmp_path / "accepted.toml").write_text('[[v1]]\nreason = "Charts."\nlimits.dearer = { calls = 1.3 }')
-    (tmp_path / "gains.json").write_text('{"v1": {"cheaper": {"calls": 0.8}}}')
     return tmp_path
 
 
@@ -28,9 +27,7 @@ def compare(limits, scenario, new, old=100, metric="calls"):
         ("v1", "other", "calls", 100, 105),
         ("v1", "dearer", "calls", 100, 130),
         ("v1", "dearer", "bytes", 100, 105),
-        ("v1", "cheaper", "calls", 100, 84),
         ("v2", "dearer", "calls", 100, 105),
-        ("v2", "cheaper", "calls", 100, 105),
         ("v1", "other", "requests", 0, 0),
         ("v1", "other", "longest callback", 100, 105_000),
     ],
@@ -41,14 +38,10 @@ def test_count_fails_just_above_its_limit(directory, release, scenario, metric, 
     assert compare(limits, scenario, most + 1, old, metric).fails
 
 
-def test_recording_keeps_a_gain_but_never_accepts_a_cost(directory):
+def test_only_the_limit_of_an_accepted_cost_is_reported_as_loose(directory):
     limits = Limits(directory, "v1")
-    gain = compare(limits, "faster", 50)
-    assert "--record" in "".join(table.notes([gain]))
-    limits.record([gain, compare(limits, "slower", 110)])
-    limits = Limits(directory, "v1")
-    assert not list(table.notes([compare(limits, "faster", 50)]))
-    assert all(compare(limits, *each).fails for each in [("faster", 55), ("slower", 110), ("cheaper", 88)])
+    assert "Lower it in accepted.toml" in "".join(table.notes([compare(limits, "dearer", 100)]))
+    assert not list(table.notes([compare(limits, "other", 50)]))
 
 
 def test_accepted_cost_is_marked_and_explained(directory):
@@ -60,7 +53,4 @@ def test_accepted_cost_is_marked_and_explained(directory):
 def test_stored_limits_name_existing_scenarios_and_metrics():
     limits = Limits(Path(__file__).parent, LAST_RELEASE)
     known = {(name, metric) for each in SESSIONS for name in each.scenarios for metric in table.TITLES}
-    assert {
-        *limits.accepted,
-        *((name, each) for name in limits.gains for each in limits.gains[name]),
-    } <= known
+    assert set(limits.accepted) <= known
