@@ -26,7 +26,7 @@ from ktui.tui.views.topics import rows as topic_rows
 from tools import manual
 
 ROOT: Final = Path(__file__).resolve().parents[1]
-DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])
+DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), ROOT / "tests/README.md", *(ROOT / "docs").rglob("*.md")])
 GUIDES: Final = sorted((ROOT / "docs/guide").glob("*.md"))
 REFERENCE: Final = ROOT / "docs/reference"
 WORD_BUDGETS: Final = {

@@ -1,4 +1,4 @@
-"""The invariants of the `partitions` shard notice wrong claims, and excuse only what ktui cannot know."""
+"""The invariants of the network partition tests notice wrong claims, and excuse only what ktui cannot know."""
 
 from __future__ import annotations
 

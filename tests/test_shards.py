@@ -22,17 +22,7 @@ def test_every_shard_pattern_matches_a_file():
 
 
 def test_shard_option_collects_one_shard_and_nothing_else():
-    command = [
-        sys.executable,
-        "-m",
-        "pytest",
-        "--collect-only",
-        "-q",
-        "-m",
-        "matrix or not matrix",
-        "--shard",
-        "soak",
-    ]
+    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "--tier=all", "--shard=soak"]
     done = subprocess.run(
         command, cwd=TESTS.parent, capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=True
     )

@@ -12,10 +12,31 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
 
 jobs:
+  list:
+    name: List the checks
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    outputs:
+      checks: ${{ steps.list.outputs.checks }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.15"
+      - id: list
+        shell: bash # Naming the shell turns on pipefail.
+        # Every push already runs ci.
+        run: |
+          checks=$(python3 dev.py release-check --list | jq --compact-output --null-input --raw-input '[inputs] - ["ci"]')
+          echo "checks=$checks" >> "$GITHUB_OUTPUT"
+
   check:
     name: ${{ matrix.check }}
+    needs: list
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ matrix.check == 'soak' && 180 || 90 }}
+    timeout-minutes: 360 # The most that GitHub allows.
     container:
       image: python:3.15-slim-bookworm
       # Tests create network and mount namespaces, and expect orphaned processes to be reaped.
@@ -25,43 +46,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Every check of the release gate but ci. A test compares this list with tests/support/shards.py.
-        check:
-          - bench
-          - unit
-          - changes
-          - security
-          - latency
-          - hosts
-          - remote
-          - credentials
-          - records
-          - groups
-          - metadata
-          - problems
-          - restarts
-          - transitions
-          - footprint
-          - scale
-          - incidents
-          - advice
-          - backup
-          - balance
-          - random-faults
-          - outages
-          - partitions
-          - proxies
-          - random-input
-          - watch
-          - sandbox
-          - upgrade
-          - review
-          - mirror
-          - versions
-          - compare
-          - lowest
-          - compatible
-          - soak
+        check: ${{ fromJSON(needs.list.outputs.checks) }}
     steps:
       - name: Install git for the checkout
         run: |
@@ -77,19 +62,18 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
-      - if: matrix.check == 'compatible'
-        uses: actions/setup-go@v5
+      - uses: actions/setup-go@v5
         with:
           go-version: "1.27"
           cache: false
-      - if: matrix.check == 'hosts'
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
           generate-run-shell: false
       # Unlike test-all, the gate fails if a test is skipped for lack of a program.
       - run: python3 dev.py release-check ${{ matrix.check }}
+        timeout-minutes: 330 # This leaves time to upload the log.
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v4
         with:

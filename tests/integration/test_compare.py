@@ -28,15 +28,16 @@ from tests.support.compare.pair import Pair
 from tests.support.key_searches.topics import RUN, VALUE, generate
 from tests.support.key_searches.wrappers import WRAPPERS, register_schemas
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.production.catalogue import ORDERS
+from tests.support.production.catalogue import ORDERS, Variant
 from tests.support.production.commands import COMMANDS, cluster, resources, with_profile
 from tests.support.production.workload import Workload
 from tests.support.released_code import commit_or_skip
+from tests.support.seeds import chosen_seed
 from tests.tools.ktui_at import Commit
 from tests.tui.cli.ktui_runner import ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.extended]
-SEED = int(os.environ.get("KTUI_TEST_SEED", "0"))
+SEED = chosen_seed()
 SEARCHES_PER_TOPIC = 4
 ADDRESSES = {SandboxMode.KRAFT: [("-b",)], SandboxMode.ZOOKEEPER: [("-b",), ("-b", "-z"), ("-z",)]}
 """The addresses in the profile. Without `-z`, ktui discovers ZooKeeper, and without `-b` the brokers."""
@@ -80,7 +81,7 @@ def envs(situation, prod):
     """Bring the cluster into the situation, and provide an environment for each set of addresses."""
     directory = prod.status().data_dir.parent
     with (
-        Workload(prod, seconds=3_600, is_idle=True) as workload,
+        Workload(prod, seconds=3_600, variant=Variant.IDLE) as workload,
         cluster(directory / "standby", brokers=1) as standby,
         resources(prod, standby, directory) as env,
         chdir(directory),

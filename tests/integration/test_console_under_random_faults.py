@@ -22,7 +22,7 @@ import pytest
 
 from ktui.adapters.rates.smoothing import WINDOW_S
 from ktui.adapters.sandbox.spec import FaultAction, NodeStatus
-from tests.integration.fault_topologies import SEED, TOPOLOGIES
+from tests.integration.fault_topologies import TOPOLOGIES
 from tests.integration.real import NO_LIMIT, Real
 from tests.support.clients import independent
 from tests.support.clients.independent import wait_until
@@ -35,9 +35,11 @@ from tests.support.outages.traffic import PartitionWriter
 from tests.support.patience import PATIENCE_S, PROCESS_PATIENCE_S, SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import WatchProcess, fetch
+from tests.support.seeds import chosen_seed
 
 pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(3_600)]
 
+SEED: Final = chosen_seed()
 MIN_STEPS: Final = 10
 MAX_FAULTS: Final = 3
 CATCH_UP_S: Final = max(30.0, PATIENCE_S)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import random
 import shutil
 from collections.abc import Iterator
@@ -20,6 +19,7 @@ from tests.support.live import Live, target
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import free_port
+from tests.support.seeds import chosen_seed
 
 pytestmark = [
     pytest.mark.integration,
@@ -29,7 +29,7 @@ pytestmark = [
     pytest.mark.skipif(shutil.which("java") is None, reason="needs Java"),
 ]
 
-SEED: Final = os.environ.get("KTUI_TEST_SEED", "1")
+SEED: Final = chosen_seed()
 Json = dict[str, Any]
 
 

@@ -17,13 +17,14 @@ from typing import Final
 
 import pytest
 
-from tests.integration.fault_topologies import SEED
 from tests.support.partitions.combinations import Combination
 from tests.support.partitions.lab import MODES, Lab, running_lab
 from tests.support.partitions.trial import TOPICS, Trial
+from tests.support.seeds import chosen_seed
 
 pytestmark = [pytest.mark.integration, pytest.mark.extended]
 
+SEED: Final = chosen_seed()
 COUNT: Final = int(os.environ.get("KTUI_TEST_COMBINATIONS", "30"))
 
 
@@ -52,5 +53,7 @@ def test_invariants_hold_through_every_broker(
             reports.append(f"=== Kafka did not settle, so ktui was not judged\n{error}")
     if any(reports):
         variables = f"KTUI_TEST_SEED={SEED} KTUI_TEST_COMBINATIONS={COUNT}"
-        rerun = f"{variables} python3 dev.py test-all --shard partitions -k {request.node.callspec.id}"
+        rerun = (
+            f"{variables} python3 dev.py test-all {request.node.location[0]} -k {request.node.callspec.id}"
+        )
         pytest.fail("\n\n".join([f"{faults}\nrerun: {rerun}", *filter(None, reports)]), pytrace=False)

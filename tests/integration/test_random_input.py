@@ -16,6 +16,7 @@ from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.freezes import StepLimits, run_watched
 from tests.support.programs.random_input import Run
+from tests.support.seeds import chosen_seed
 from tests.support.shards import TESTS
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft]
@@ -78,7 +79,7 @@ def test_console_survives_brief_random_input_on_every_screen(cluster, new_topic,
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("seed", range(LONG_RUNS), ids="seed{}".format)
 def test_console_survives_long_random_input_with_real_changes(seed, tmp_path):
-    seed += LONG_RUNS * int(os.environ.get("KTUI_TEST_SEED", "0"))
+    seed += LONG_RUNS * chosen_seed()
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", brokers=1, controllers=1, is_combined=True)
     with running_sandbox(spec) as sandbox:
         client = Librdkafka(sandbox.bootstrap_servers)

@@ -21,7 +21,7 @@ from confluent_kafka import KafkaError, Message, Producer
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.spec import FaultAction, NodeState, NodeStatus, Role
-from tests.integration.fault_topologies import SEED, TOPOLOGIES
+from tests.integration.fault_topologies import TOPOLOGIES
 from tests.integration.real import Real
 from tests.integration.safe_to_stop_command import ACCEPT_ALL, affected_partitions
 from tests.support.clients import independent
@@ -29,9 +29,11 @@ from tests.support.clients.independent import Librdkafka, becomes_true, wait_unt
 from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.seeds import chosen_seed
 
 pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(3_600)]
 
+SEED: Final = chosen_seed()
 VERDICTS: Final = 15
 VERDICTS_PER_ROUND: Final = 3
 SHAPES: Final = ((3, 2), (3, 3), (2, 1), (2, 2), (1, 1))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import random
 import subprocess
 import sys
@@ -34,6 +33,7 @@ from tests.support.network.slow_exporter import slow_exporter
 from tests.support.network.slow_link import SlowLink
 from tests.support.programs.recorder import recording
 from tests.support.programs.watch_process import WatchProcess, Webhook, fetch
+from tests.support.seeds import chosen_seed
 
 pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(1_200)]
 
@@ -261,7 +261,7 @@ def test_latency_diagnosis_identifies_the_slowed_broker_in_at_least_18_of_20_tri
     real: Real, report: Report
 ) -> None:
     """Every fourth trial also reads the metrics."""
-    victims = random.Random(int(os.environ.get("KTUI_TEST_SEED", "1"))).choices(BROKERS, k=20)
+    victims = random.Random(chosen_seed()).choices(BROKERS, k=20)
     right = wrong = 0
     with producing(real):
         for trial, victim in enumerate(victims):

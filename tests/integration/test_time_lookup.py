@@ -7,7 +7,6 @@ order. Set KTUI_TEST_SEED to try others.
 from __future__ import annotations
 
 import json
-import os
 import random
 import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping
@@ -36,10 +35,11 @@ from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.seeds import chosen_seed
 
 pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(900)]
 
-SEED: Final = os.environ.get("KTUI_TEST_SEED", "1")
+SEED: Final = chosen_seed()
 SETUPS: Final = [
     pytest.param((version, mode), marks=getattr(pytest.mark, mode.value), id=f"{mode.value}-{version}")
     for version, mode in (

@@ -1,6 +1,7 @@
 """Pytest plugin that splits `test-all` into named shards: `python3 dev.py test-all --shard records`.
 
-Every shard should take less than 30 minutes on 2 cores, except for `soak`, which runs only on request.
+The release gate's shards are grouped by subject. The others are grouped by the cluster that their files need, so that
+a shared cluster starts once. Each must fit in a job of `nightly.yml`, except `soak`, which runs only on request.
 `tests/test_shards.py` fails if a file is in no shard or in several.
 """
 
@@ -12,6 +13,8 @@ from typing import Final
 
 import pytest
 
+pytest_plugins = ["tests.support.seeds"]
+
 TESTS: Final = Path(__file__).parents[1]
 
 
@@ -22,92 +25,62 @@ def integration(names: str) -> tuple[str, ...]:
 SHARDS: Final = {
     # Everything outside `tests/integration`.
     "unit": ("test_*", "adapters/*", "benchmarks/*", "released/*", "tools/*", "tui/*", "widgets/*"),
+    # --- The release gate ---
     # The acceptance test; changes to topics, configs, users and quotas; lost responses; crossed cluster addresses.
     "changes": integration(
         "administration* application_acls core wrong_cluster topics_by_keyboard lost_responses quotas"
         " uncommon_changes refusals_by_keyboard topic_changes users provisioning simulated_cluster"
     ),
-    # Authentication, permissions and tunnels.
-    "security": integration(
-        "client_requests docker_page missing_permission permissions security* via zookeeper_authentication"
-    ),
-    # Slow brokers and their causes, with three kinds of metrics endpoint.
-    "latency": integration("slow_broker*"),
-    # Existing client and broker files; the bundle in a minimal Debian; every command on a narrow terminal.
-    "hosts": integration("bundle existing_files narrow_terminal"),
-    # The console, `watch` and commands at 300 ms and 2 Mbit/s, with slow logins and a dropped link.
-    "remote": integration("remote"),
-    # Expiring and rotated keytabs, tickets, OAuth tokens and certificates.
-    "credentials": integration("certificate_rotation kerberos oauth"),
     # Tail, search, produce, dead-letter queues, schemas and connectors.
     "records": integration(
         "connectors dlq* hostile_records confluent_serializers produce* schema_registry search resend tail*"
         " topic_keys"
     ),
-    # Consumer groups, lag and open transactions.
-    "groups": integration("group* lag share_and_streams_groups open_transactions"),
-    # The three metadata sources, events, rates and recordings.
-    "metadata": integration(
-        "config_passes controller_failover events connect_form metadata_log* migration quorum_loss polling_requests"
-        " lists past_events rates placement_map recording request_counts snapshot_accuracy zookeeper_source"
+    # Authentication, permissions and tunnels.
+    "security": integration(
+        "client_requests docker_page missing_permission permissions security* via zookeeper_authentication"
     ),
-    # Every kind of problem, and several clusters at once.
-    "problems": integration(
-        "all_clusters complete_results false_healthy full_disk connector_problems cluster_problems* start_order"
-        " unclean_election problems_screen"
-    ),
-    # `safe-to-stop`, rolling restarts and a ZooKeeper outage.
-    "restarts": integration(
-        "safe_to_stop safe_to_stop_accuracy safe_to_stop_topologies quorum rolling_restart zookeeper_outage"
-    ),
-    # A migration with a rollback, a new listener, every state of an outage, and `status` throughout rolling restarts.
-    "transitions": integration("migration_phases broker_transitions dead_broker"),
-    # Thirty users, and each kind of process, in every kind of ZooKeeper outage, judged from the broker's side.
-    "footprint": integration("footprint*"),
-    # Memory, requests and terminal output: when idle, and with many partitions, groups or records.
-    "scale": integration("idle_console scale_*"),
-    # Hanging transactions, unclean leader elections and broker log levels.
-    "incidents": integration("elect_unclean election_advice hanging_transactions log_levels"),
-    # Outages that are ended by following ktui's advice, and changes that are unsafe during one.
-    "advice": integration("outage_advice"),
-    # Topic backups and restores: from Kafka 2.8 to the newest release, and with killed leaders.
-    "backup": integration("backup* interrupted_backups"),
-    # Batched reassignments: 1 GB of records on four brokers, with a broker and ktui killed; Kafka 2.4;
-    # controller failovers.
-    "balance": integration("balance*"),
-    # `may-stop` under seeded random faults (`KTUI_TEST_SEED`).
-    "random-faults": integration("safe_to_stop_under_random_faults"),
-    # The console, `status`, `topic list`, `topic describe` and the exporter against the truth, under seeded
-    # random faults, throttles, a reassignment, a deletion, an emptied disk and a flapping broker.
-    "outages": integration("console_under_random_faults"),
-    # Health, reads and `safe-to-stop` under seeded network partitions; changes through a stale broker.
-    "partitions": integration("network_partitions stale_broker"),
-    # Kills, restarts, reloads and a lost quorum behind HAProxy, plain and with SNI routing.
-    "proxies": integration("behind_haproxy"),
-    # 20,000 seeded random keys, clicks, pastes and resizes, in ten runs (`-k seed3`, `KTUI_TEST_SEED`).
-    "random-input": integration("random_input"),
-    # Metrics and alerts, with Prometheus and Alertmanager.
-    "watch": integration("watch_*"),
-    # The sandbox's processes, the first run, terminal behaviour, and the web view behind nginx.
-    "sandbox": integration("first_run terminal_behaviour sandbox* common_tasks web_view"),
-    # The migration from ZooKeeper to the newest release, both following and ignoring the advice of `ktui
-    # upgrade`.
-    "upgrade": integration("upgrade*"),
-    # `ktui topic review`, `ktui topic traffic` and lookups by time on three Kafka versions; tiered storage,
-    # and changes and advice that can lose records.
-    "review": integration(
-        "config_risks data_loss time_lookup topic_review topic_traffic topic_users undo_advice"
-    ),
-    # A real MirrorMaker between two clusters, dedicated and on Kafka Connect; `ktui topic diff`.
-    "mirror": integration("mirror* topic_diff topic_files"),
     # Each Kafka version that the sandbox has.
     "versions": integration("versions znode_configs zookeeper_routes"),
-    # Commands and generated key searches, beside the last release (`KTUI_TEST_RELEASE`, `KTUI_TEST_SEED`).
+    # Topic backups and restores: from Kafka 2.8 to the newest release, and with killed leaders.
+    "backup": integration("backup* interrupted_backups"),
+    # The console, `watch` and commands at 300 ms and 2 Mbit/s, with slow logins and a dropped link.
+    "remote": integration("remote"),
+    # Commands and generated key searches, beside the last release (`KTUI_TEST_RELEASE`).
     "compare": integration("compare"),
-    # Decoding and completion with the lowest versions that `pyproject.toml` allows.
-    "lowest": integration("lowest_versions"),
-    # franz-go's kfake, plain and imitating hosted services.
-    "compatible": integration("kfake"),
+    # Existing client and broker files; the bundle in a minimal Debian; every command on a narrow terminal.
+    "hosts": integration("bundle existing_files narrow_terminal"),
+    # --- By cluster ---
+    # The `cluster` fixture: groups, metadata sources, events, problems, metrics, the terminal and the web view.
+    "shared-cluster": integration(
+        "all_clusters cluster_problems cluster_problems_custom_brokers config_passes controller_failover"
+        " elect_unclean events group_causes group_changes group_offsets group_problem* groups lag lists"
+        " metadata_log past_events polling_requests problems_screen quorum_loss rates recording request_counts"
+        " safe_to_stop sandbox snapshot_accuracy start_order terminal_behaviour topic_files unclean_election"
+        " watch_metrics web_view zookeeper_source"
+    ),
+    # One broker of the file's own, or a stand-in: credentials, group types, transactions, lookups by time, kfake.
+    "single-broker": integration(
+        "certificate_rotation config_risks connect_form connector_problems false_healthy full_disk group_directory"
+        " group_history group_types group_without_commits hanging_transactions idle_console kerberos kfake"
+        " log_levels lowest_versions oauth open_transactions sandbox_processes share_and_streams_groups"
+        " time_lookup topic_traffic watch_alertmanager"
+    ),
+    # Several brokers of the file's own, mostly to break them: restarts, outages, slow brokers and reassignments.
+    "multi-broker": integration(
+        "balance* behind_haproxy broker_transitions cluster_problems_network cluster_problems_node_faults"
+        " common_tasks complete_results data_loss dead_broker election_advice first_run footprint*"
+        " metadata_log_long outage_advice placement_map quorum rolling_restart safe_to_stop_accuracy"
+        " safe_to_stop_topologies slow_broker* topic_review undo_advice watch_alerts zookeeper_outage"
+    ),
+    # A cluster that migrates from ZooKeeper to KRaft, or to another Kafka version.
+    "upgrade": integration("migration* upgrade*"),
+    # A source and a target cluster, mostly with MirrorMaker between them.
+    "mirror": integration("mirror* topic_diff topic_users"),
+    # A cluster with very many partitions, topics, groups or records.
+    "scale": integration("scale_*"),
+    # A cluster under seeded random faults, network partitions or console input.
+    "random": integration("*_under_random_faults network_partitions random_input stale_broker"),
     # Two hours of a console and a watcher, an hour of recording, and half an hour each of a busy cluster and of
     # broker failures.
     "soak": integration("busy_cluster console_after_faults long_session recording_long"),

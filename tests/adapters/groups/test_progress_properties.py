@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from bisect import bisect_right
 from itertools import accumulate
 from math import inf
@@ -12,8 +11,9 @@ import pytest
 
 from ktui.adapters.problems.model import ProblemKind, Severity
 from tests.adapters.groups.watched_group import Members, WatchedGroup, end_at
+from tests.support.seeds import chosen_seed
 
-SEEDS = [1_000 * int(os.environ.get("KTUI_TEST_SEED", "1")) + number for number in range(20)]
+SEEDS = [1_000 * chosen_seed() + number for number in range(20)]
 FAULT_AT = 200
 
 

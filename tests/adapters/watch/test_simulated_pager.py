@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 
 import pytest
@@ -11,8 +10,9 @@ from tests.support.pager.schedule import Schedule
 from tests.support.pager.simulation import simulate
 from tests.support.pager.verdict import mistakes
 from tests.support.pager.world import DAY, HOUR, MINUTE, Group, WatcherRun, World
+from tests.support.seeds import chosen_seed
 
-SEED = int(os.environ.get("KTUI_TEST_SEED", "1"))
+SEED = chosen_seed()
 
 
 def test_three_busy_hours_on_stub_brokers_raise_exactly_the_documented_alerts(tmp_path: Path) -> None:

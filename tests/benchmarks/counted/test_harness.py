@@ -13,7 +13,7 @@ from tests.benchmarks.counted.process import ScenarioError
 from tests.benchmarks.counted.scenarios import SESSIONS, SMALL, Session
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.tools.ktui_at import ROOT
-from tests.tools.release_check.checks import release_checks
+from tests.tools.release_check.checks import CHECKS
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the benchmarks need Linux")
 
@@ -81,7 +81,7 @@ def test_scenario_fails_if_nothing_was_counted():
 
 def test_release_gate_cannot_pass_without_counting_instructions(monkeypatch, capsys):
     monkeypatch.setenv("PATH", "")
-    _python, _dev, _bench, *arguments = release_checks()["bench"].command
+    _python, _dev, _bench, *arguments = CHECKS["bench"].command
     with pytest.raises(SystemExit, match="2"):
         bench.parse(arguments)
     assert "needs valgrind" in capsys.readouterr().err

@@ -1,122 +1,83 @@
-"""The checks of a release, and how one is started and judged."""
+"""The checks of a release, and how the output of each is judged."""
 
 from __future__ import annotations
 
-import os
+import re
 import sys
-import time
 from collections import Counter
-from dataclasses import replace
-from enum import Enum, auto
-from pathlib import Path
+from enum import StrEnum
 from typing import Final, NamedTuple
-from xml.etree import ElementTree
 
 from tests.support.shards import SHARDS
 from tests.support.skips import NOT_APPLICABLE
-from tests.tools.release_check.processes import ProcessTree
-from tests.tools.release_check.record import Attempt, GateError, Result
 
-_RECORDED_SETTINGS: Final = ("KTUI_TEST_PATIENCE_FACTOR", "KTUI_TEST_SEED")
-_USUAL_MINUTES: Final = 12
-_TYPICAL_MINUTES: Final = {
-    "soak": 122, "records": 40, "unit": 33, "latency": 26, "problems": 26, "random-input": 25, "changes": 23,
-    "groups": 22, "partitions": 21, "ci": 18, "restarts": 18, "outages": 17, "random-faults": 16, "versions": 16,
-    "backup": 15, "bench": 15, "hosts": 15, "metadata": 15, "watch": 15,
-}  # fmt: skip
-"""The checks that take longer than usual on two cores. Durations in the record take precedence."""
-
-
-class Load(Enum):
-    """What a check needs of the machine."""
-
-    WAITS = auto()
-    """It mostly waits for servers and timeouts."""
-    COMPUTES = auto()
-    ALONE = auto()
-    """Another check could change its result."""
-
-
-_LOADS: Final = {
-    "ci": Load.ALONE,  # Its duration has a limit.
-    "footprint": Load.ALONE,  # Thirty consoles keep two cores busy.
-    "latency": Load.ALONE,  # On a busy machine, the brokers that should be healthy are slow too.
-    **dict.fromkeys(
-        ("bench", "compare", "hosts", "lowest", "random-input", "records", "scale", "unit"), Load.COMPUTES
-    ),
-}
+# Pytest's summary is read from the log, because `.ci/run` runs pytest more than once and takes no options.
+_TOTALS: Final = re.compile(r"^=* ?(\d+ \w.*) in [\d.]+s\b", re.MULTILINE)
+_FAILED: Final = re.compile(r"^(?:FAILED|ERROR) (\S+\.py\b.*)", re.MULTILINE)
+_SKIPPED: Final = re.compile(r"^SKIPPED \[(\d+)\] .*?: (.*)", re.MULTILINE)
 
 
 class Check(NamedTuple):
     command: tuple[str, ...]
-    is_pytest: bool = True
-    load: Load = Load.WAITS
-    typical_minutes: int = _USUAL_MINUTES
+    runs_tests: bool = True
+    runs_alone: bool = False
 
 
-def release_checks() -> dict[str, Check]:
-    """Return the checks in the order of a serial run. Of `soak`, a release needs only the console's two hours."""
-    dev = (sys.executable, "dev.py")
-    checks = {
-        "ci": Check(("env", f"PYTHON={sys.executable}", "bash", ".ci/run"), is_pytest=False),
-        "bench": Check((*dev, "bench", "--instructions"), is_pytest=False),
-        **{name: Check((*dev, "test-all", "--shard", name)) for name in SHARDS},
-        "soak": Check((*dev, "test-all", "tests/integration/test_long_session.py")),
-    }
-    for name, load in _LOADS.items():
-        checks[name] = checks[name]._replace(load=load)
-    for name, minutes in _TYPICAL_MINUTES.items():
-        checks[name] = checks[name]._replace(typical_minutes=minutes)
-    return checks
+def _test_all(*arguments: str) -> Check:
+    # Two runs of pytest in one checkout would write the same cache files.
+    return Check((sys.executable, "dev.py", "test-all", *arguments, "-v", "-p", "no:cacheprovider"))
 
 
-def recorded_settings() -> dict[str, str]:
-    """Return the test settings in the environment, and refuse those that could shorten or replace a test."""
-    for name, value in os.environ.items():
-        if value and name.startswith(("KTUI_TEST_", "PYTEST_ADDOPTS")) and name not in _RECORDED_SETTINGS:
-            raise GateError(f"{name} changes what the tests cover. Unset it")
-    return {name: os.environ[name] for name in _RECORDED_SETTINGS if name in os.environ}
+CHECKS: Final = {
+    "ci": Check(("env", f"PYTHON={sys.executable}", "bash", ".ci/run"), runs_alone=True),
+    "bench": Check((sys.executable, "dev.py", "bench", "--instructions"), runs_tests=False),
+    **{name: _test_all("--shard", name) for name in SHARDS},
+    # The whole shard would exceed the six hours that GitHub allows a job.
+    "soak": _test_all("tests/integration/test_long_session.py"),
+}
+"""Every check that can be named."""
+GATE: Final = (
+    "ci", "changes", "bench", "hosts", "compare", "records", "versions", "security", "backup", "remote",
+)  # fmt: skip
+"""The checks that a release must pass. After `ci`, the longest come first, so that no long one ends up alone."""
 
 
-class RunningCheck:
-    """An attempt at a check, with its output in `log`."""
-
-    def __init__(self, check: Check, attempt: Attempt, root: Path, log: Path) -> None:
-        self.check = check
-        self.attempt = attempt
-        self._report = log.with_suffix(".xml")
-        self._report.unlink(missing_ok=True)
-        # All runs of pytest in a checkout would write the same cache files.
-        options = ("-v", "--durations=10", "-p", "no:cacheprovider", f"--junitxml={self._report}")
-        command = (*check.command, *options) if check.is_pytest else check.command
-        self._started_at = time.monotonic()
-        self.processes = ProcessTree(command, root, log, attempt.settings)
-
-    def unfinished(self) -> Attempt:
-        return replace(self.attempt, duration_s=round(time.monotonic() - self._started_at))
-
-    def judged(self, exit_code: int) -> Attempt:
-        attempt = replace(self.unfinished(), result=Result.FAILED if exit_code else Result.PASSED)
-        return _with_report(attempt, self._report) if self.check.is_pytest else attempt
+class Result(StrEnum):
+    PASSED = "passed"
+    FAILED = "failed"
+    INCOMPLETE = "incomplete"
+    """Nothing failed, but the host could not run some tests."""
 
 
-def _with_report(attempt: Attempt, report: Path) -> Attempt:
-    """Add the results in a JUnit report. Exit code 0 is not enough, because every test may have been skipped."""
-    try:
-        elements = ElementTree.parse(report).iter("testcase")
-    except OSError, ElementTree.ParseError:
-        return replace(attempt, result=Result.FAILED)
-    # A test is listed twice if its servers had to be started again.
-    cases = {f"{each.get('classname')}::{each.get('name')}": each for each in elements if each.get("name")}
-    failed = []
-    skipped = Counter[str]()
-    for name, case in cases.items():
-        if any(child.tag in ("failure", "error") for child in case):
-            failed.append(name)
-        elif (skip := case.find("skipped")) is not None:
-            skipped[skip.get("message", "")] += 1
-    passed = len(cases) - len(failed) - skipped.total()
-    result = attempt.result
-    if result is Result.PASSED and not (passed and all(each.startswith(NOT_APPLICABLE) for each in skipped)):
+class Verdict(NamedTuple):
+    result: Result
+    passed: int
+    skipped: int
+    problems: list[str]
+    """The tests that failed, and the reasons for the skips that a release does not accept."""
+
+
+def failed_tests(output: str) -> list[str]:
+    """Return the failed tests in pytest's summary, each with the start of its message."""
+    return _FAILED.findall(output)
+
+
+def judge(check: Check, exit_code: int, output: str) -> Verdict:
+    """Judge a check that has ended. Exit code 0 is not enough, because its tests may have been skipped."""
+    totals = Counter[str]()
+    for count, outcome in re.findall(r"(\d+) (\w+)", ", ".join(_TOTALS.findall(output))):
+        totals[outcome] += int(count)
+    problems = [f"failed: {test}" for test in failed_tests(output)]
+    inapplicable = 0
+    for count, reason in _SKIPPED.findall(output):
+        if reason.startswith(NOT_APPLICABLE):
+            inapplicable += int(count)
+        else:
+            problems.append(f"skipped: {reason}")
+    if exit_code or (check.runs_tests and not totals):
+        result = Result.FAILED
+    elif check.runs_tests and (not totals["passed"] or totals["skipped"] > inapplicable):
         result = Result.INCOMPLETE
-    return replace(attempt, result=result, passed=passed, failed=failed, skipped=dict(skipped))
+    else:
+        result = Result.PASSED
+    return Verdict(result, totals["passed"], totals["skipped"], list(dict.fromkeys(problems)))

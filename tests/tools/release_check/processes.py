@@ -7,7 +7,7 @@ import signal
 import subprocess
 import time
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -24,14 +24,14 @@ class ProcessTree:
     the final tree has them all. They are noted while the command runs. psutil never signals a reused pid.
     """
 
-    def __init__(
-        self, command: Sequence[str], directory: Path, log: Path, settings: Mapping[str, str]
-    ) -> None:
+    def __init__(self, command: Sequence[str], directory: Path, log: Path) -> None:
+        self.log = log
+        self.started_at = time.monotonic()
         with log.open("w") as output:
             self._process = subprocess.Popen(
                 command,
                 cwd=directory,
-                env={**os.environ, **settings},
+                env={**os.environ, "PY_COLORS": "0"},  # Colors would hide pytest's summary in the log.
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
@@ -45,6 +45,9 @@ class ProcessTree:
         if time.monotonic() - self._scanned_at >= _SCAN_INTERVAL_S:
             self._scan()
         return self._process.poll()
+
+    def output(self) -> str:
+        return self.log.read_text(errors="replace")
 
     def interrupt(self) -> None:
         """Send what Ctrl-C would, so that the tests stop their clusters and remove their mounts."""

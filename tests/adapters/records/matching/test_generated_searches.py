@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from dataclasses import replace
 from itertools import islice
 
@@ -19,9 +18,10 @@ from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.key_searches.topics import VALUE, generate
 from tests.support.key_searches.wrappers import WRAPPERS, Kind, register_schemas
 from tests.support.searches import key_option, offsets, search_with
+from tests.support.seeds import chosen_seed
 from tests.tui.scripted_tail import record
 
-SEED = int(os.environ.get("KTUI_TEST_SEED", "1"))
+SEED = chosen_seed()
 SIZES = [2 * len(WRAPPERS), pytest.param(500, marks=pytest.mark.extended)]
 """The numbers of topics. Each has ten searches, and up to three more if its keys are binary."""
 
