@@ -1,6 +1,8 @@
 from __future__ import annotations
 
 import time
+from collections import Counter
+from itertools import chain
 from random import Random
 
 import pytest
@@ -19,6 +21,9 @@ from tests.adapters.past.controller import BROKERS, Controller, Fact, topic_id
 
 HOUR = 3600
 T0 = topic_id(0)
+BEGIN = Record(23, {})
+END = Record(24, {})
+ABORT = Record(25, {})
 
 
 async def connected(controller: Controller) -> Following:
@@ -126,7 +131,7 @@ async def test_leader_that_an_old_controller_repeats_is_no_move() -> None:
 async def test_topics_configs_reassignments_and_unclean_elections_are_listed() -> None:
     controller = quiet_until_recently()
     for records in (
-        [Record(23, {}), build.topic("aborted", topic_id(8)), Record(25, {})],
+        [BEGIN, build.topic("aborted", topic_id(8)), ABORT],
         [build.topic("new", topic_id(9)), build.partition(0, topic_id(9))],
         [build.partition(1, topic_id(9))],
         [Record(4, {"type": 2, "resource": "new", "name": "retention.ms", "value": "3600000"})],
@@ -149,6 +154,25 @@ async def test_topics_configs_reassignments_and_unclean_elections_are_listed() -
         "new topic deleted",
         "None topic deleted  ID AAAAAAAAAAAAAAAAAAAD6A",
     ]
+
+
+@pytest.mark.parametrize("is_one_batch", [True, False])
+@pytest.mark.parametrize(
+    ("ending", "topics"), [([END], ["inside", "inside", "after"]), ([ABORT], ["after"]), ([], [])]
+)
+async def test_changes_of_a_transaction_are_events_only_if_it_commits(
+    ending: list[Record], topics: list[str], is_one_batch: bool
+) -> None:
+    controller = quiet_until_recently()
+    batches = [
+        [BEGIN, build.topic("inside", topic_id(8)), build.partition(0, topic_id(8))],
+        [Record(4, {"type": 2, "resource": "inside", "name": "retention.ms", "value": "1"})],
+        [*ending, build.topic("after", topic_id(9)), build.partition(0, topic_id(9))],
+    ]
+    for records in [list(chain(*batches))] if is_one_batch else batches:
+        controller.write(records)
+    past = await read(await connected(controller))
+    assert Counter(entry.topic for entry in entries(past)) == Counter(topics)
 
 
 async def test_expired_log_shortens_the_period_instead_of_reporting_calm() -> None:

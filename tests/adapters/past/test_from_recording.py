@@ -58,6 +58,22 @@ def test_events_of_an_earlier_cluster_at_the_same_address_are_left_out(tmp_path:
     assert past.begins_at >= BEGAN + 300
 
 
+def test_past_begins_after_another_cluster_that_had_the_address_in_between(tmp_path: Path) -> None:
+    record(tmp_path, 0, 100, {60: "ours-earlier"})
+    record(tmp_path, 200, 300, {260: "theirs"}, cluster_id="other")
+    record(tmp_path, 400, 500, {460: "ours"})
+    past = read_recording(tmp_path, "id", PastQuery(BEGAN + 500))
+    assert names(past) == ["ours"]
+    assert past.begins_at >= BEGAN + 400
+
+
+def test_recording_that_ends_with_another_cluster_is_not_used(tmp_path: Path) -> None:
+    record(tmp_path, 0, 200, {100: "ours"})
+    record(tmp_path, 300, 500, {400: "theirs"}, cluster_id="other")
+    with pytest.raises(SourceUnavailableError, match="not of this cluster"):
+        read_recording(tmp_path, "id", PastQuery(BEGAN + 500))
+
+
 @pytest.mark.parametrize(
     ("cluster_id", "query", "reason"),
     [

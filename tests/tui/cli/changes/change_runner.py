@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from pathlib import Path
 
 import pytest
@@ -21,5 +22,5 @@ def executor_for(kafka: SimulatedCluster, target: ConnectionConfig, directory: P
 
 def run(line: str) -> object:
     with pytest.raises(SystemExit) as exited:
-        command_line().main([*line.split(), "-b", closed_port()], standalone_mode=False)
+        command_line().main([*shlex.split(line), "-b", closed_port()], standalone_mode=False)
     return exited.value.code

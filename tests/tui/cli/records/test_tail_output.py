@@ -1,21 +1,33 @@
-"""What `ktui tail` writes under key and value formats."""
+"""What `ktui tail` writes under key and value formats, and what it escapes."""
 
 from __future__ import annotations
 
 import gzip
 import json
+import sys
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.cli import exits
 from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.records import tail_runner
 from ktui.tui.cli.records.decoding import create_decoder
 from ktui.tui.exports.record_json import json_lines
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.tui.cli.changes.change_runner import run
 from tests.tui.scripted_tail import record
+
+CONTROLS = ("\x1b[2J", "\x07", "\r", "\x7f", "\x9b", "\u202e")
+"""An escape sequence, other C0 controls, DEL, a C1 control and a direction override."""
 
 
 class Recorded(AsyncStdout):
@@ -49,3 +61,47 @@ async def test_tail_writes_records_with_large_decompressed_values_one_at_a_time(
     value = gzip.compress(b"x" * (2 << 20))
     writes = await json_writes([record(n, value=value) for n in range(3)], AUTO_FORMATS)
     assert [json.loads(data)["offset"] for data in writes] == [0, 1, 2]
+
+
+@pytest.mark.parametrize("control", [CONTROLS[0], "".join(CONTROLS)], ids=["escape", "all"])
+@pytest.mark.parametrize("output", ["", "--json", "--csv"], ids=["text", "json", "csv"])
+@pytest.mark.parametrize(
+    "selection",
+    [
+        "orders",
+        "ord*",
+        "orders --latest-per-key",
+        "orders --value-format json",
+        "orders --fields .note",
+        "orders --fields key,value,header.trace,.note",
+        "orders --count-by key --count-by header.trace --count-by .note",
+    ],
+)
+def test_no_output_format_passes_a_records_control_characters_to_a_terminal(
+    monkeypatch: pytest.MonkeyPatch,
+    capfd: pytest.CaptureFixture[str],
+    selection: str,
+    output: str,
+    control: str,
+) -> None:
+    text = f"begin{control}end"
+    value = json.dumps({"note": text, text: 1}, ensure_ascii=False).encode()
+    headers = [("trace", text.encode()), (text, b"1")]
+    cluster = SimulatedCluster()
+    (log,) = cluster.create("orders")
+    log.append_encoded(batch([SampleRecord(0, 1, text.encode(), value, headers)]))
+    log.append([(b"plain", text.encode())])
+    brokers = SimpleNamespace(
+        target=cluster.target, pool=cluster.pool, find_once=AsyncMock(), close=AsyncMock()
+    )
+    monkeypatch.setattr(tail_runner, "create_broker_lookup", lambda _: brokers)
+    monkeypatch.setattr(tail_runner, "settle_masks", AsyncMock(return_value=cluster.target))
+    monkeypatch.setattr(exits, "exit_process", sys.exit)
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    monkeypatch.setenv("COLUMNS", "1000")
+
+    assert run(f"tail {selection} {output} --allow-incomplete") == 0
+
+    printed = capfd.readouterr()
+    assert "begin" in printed.out
+    assert {each for each in printed.out + printed.err if not each.isprintable()} <= {"\n", "\t"}
