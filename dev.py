@@ -440,7 +440,7 @@ def command_clean(arguments: list[str]) -> None:
     with (ROOT / ".venv.lock").open("a") as lock:
         acquire_lock(lock.fileno(), fcntl.LOCK_EX)
         caches = [ROOT / f".{tool}_cache" for tool in ("mypy", "ruff", "pytest", "import_linter", "mutation")]
-        caches += [ROOT / ".commits", ROOT / ".release-check"]
+        caches.append(ROOT / ".commits")
         caches += [path for path in ROOT.rglob("__pycache__") if VENV not in path.parents]
         for path in [DIST, ROOT / ".peers", *caches, *([VENV] if VENV_MARKER.exists() else [])]:
             shutil.rmtree(path, ignore_errors=True)
