@@ -8,7 +8,6 @@ import sys
 import threading
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Final
 from uuid import uuid4
@@ -25,6 +24,7 @@ from tests.integration.connection_checks import check_main_features
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.live import Live
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -64,7 +64,7 @@ def test_topic_and_record_commands_succeed_with_scram_over_sasl_plaintext(secure
 # OAuth client credentials
 
 
-class TokenEndpoint(BaseHTTPRequestHandler):
+class TokenEndpoint(QuietHandler):
     """Issues tokens that last a few seconds to clients that know the secret."""
 
     life_s = 4.0
@@ -79,30 +79,23 @@ class TokenEndpoint(BaseHTTPRequestHandler):
         self.wfile.write(json.dumps(token if is_known else {}).encode())
         type(self).given += is_known
 
-    def log_message(self, format: str, *args: object) -> None:
-        pass
-
 
 @pytest.fixture
 def tokens(secured: Secured, monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[[str], Path]]:
     """Yield a function that writes the client properties for a client secret."""
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     TokenEndpoint.given = 0
-    server = ThreadingHTTPServer(("127.0.0.1", 0), TokenEndpoint)
-    threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
-    url = f"http://127.0.0.1:{server.server_port}/token"
 
     def properties(secret: str) -> Path:
         login = f'OAuthBearerLoginModule required clientId\\="me" clientSecret\\="{secret}";'
         return secured.changed(
             "oauthbearer",
             ("OAuthBearerLoginModule required;", login),
-            (secured.file(f"{ADMIN}.jwt").as_uri(), url),
+            (secured.file(f"{ADMIN}.jwt").as_uri(), f"{server.url}/token"),
         )
 
-    yield properties
-    server.shutdown()
-    server.server_close()
+    with HttpServer(TokenEndpoint) as server:
+        yield properties
 
 
 def test_oauth_client_credentials_login_succeeds_only_with_the_correct_client_secret(
@@ -176,7 +169,10 @@ SHORT_CHOICE: Final = ("expired", "host-name", "client-expired")
 @pytest.mark.extended(unless=["kraft-expired"])
 @pytest.mark.parametrize(
     "which",
-    [pytest.param(which, marks=[] if which in SHORT_CHOICE else [EXTENDED], id=which) for which in failures()],
+    [
+        pytest.param(which, marks=[] if which in SHORT_CHOICE else [EXTENDED], id=which)
+        for which in failures()
+    ],
 )
 def test_connection_error_names_the_failed_step_and_a_fix(secured: Secured, which: str) -> None:
     failure = failures()[which]

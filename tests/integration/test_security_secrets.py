@@ -94,7 +94,7 @@ class Outputs:
         words = self._words("watch", *words, "--listen", f"127.0.0.1:{port}", "--record", str(self._stored))
         words += ["--alert-command", f"sh -c cat {MARK}-alert-command"]
         with Webhook() as hook, printed.open("wb") as output:
-            url = f"http://{LOGIN}@{hook.place}/{MARK}-path?token={MARK}-query"
+            url = f"http://{LOGIN}@{hook.address}/{MARK}-path?token={MARK}-query"
             command = [sys.executable, "-c", WATCH_WITHOUT_PENDING_PERIODS, *words]
             env = {**os.environ, **self._env, "KTUI_ALERT": url}
             with subprocess.Popen(command, env=env, stdout=output, stderr=output) as watcher:

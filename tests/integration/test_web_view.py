@@ -272,13 +272,16 @@ def relay(address):
             sink.shutdown(socket.SHUT_RDWR)
 
     def forward(client):
-        with socket.create_connection(tuple(address.split(":"))) as server:
-            threading.Thread(target=pump, args=(server, client), daemon=True).start()
+        host, _, port = address.partition(":")
+        with proxy.connect_to(host, int(port)) as server:
+            proxy.start_thread(pump, server, client)
             pump(client, server)
 
-    with LocalServer(forward) as server:
-        yield server.address.partition(":")[2], flows
-        flows.set()
+    with LocalServer(forward) as proxy:
+        try:
+            yield proxy.port, flows
+        finally:
+            flows.set()
 
 
 @pytest.mark.kraft

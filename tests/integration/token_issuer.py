@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import base64
 import json
-import threading
 import time
 import urllib.parse
 from collections import Counter
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Final, Self
+from typing import Final
 
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
 
 from ktui.adapters.sandbox.listeners import ADMIN
+from tests.support.network.http_server import HttpServer, QuietHandler
 
 AUDIENCE: Final = "kafka"
 VALID_ASSERTION: Final = "current-assertion"
@@ -26,23 +25,18 @@ def encode(data: bytes) -> str:
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
 
-class TokenIssuer(ThreadingHTTPServer):
-    """The issuer, which serves while it is used as a context manager."""
+class TokenIssuer(HttpServer):
+    """The issuer, whose `url` is also its name in the tokens."""
 
     def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), _Handler)
-        self.url = f"http://127.0.0.1:{self.server_port}/"
         self.key = rsa.generate_private_key(65_537, 2_048)
         self.issued: Counter[str] = Counter()
         """The number of tokens issued for each scope."""
+        super().__init__(_Handler)
 
-    def __enter__(self) -> Self:
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.shutdown()
-        self.server_close()
+    @property
+    def url(self) -> str:
+        return f"{super().url}/"
 
     def token(self, lifetime_s: int) -> str:
         now = int(time.time())
@@ -53,7 +47,7 @@ class TokenIssuer(ThreadingHTTPServer):
         return f"{signed}.{encode(self.key.sign(signed.encode(), padding.PKCS1v15(), hashes.SHA256()))}"
 
 
-class _Handler(BaseHTTPRequestHandler):
+class _Handler(QuietHandler):
     server: TokenIssuer
 
     def do_GET(self) -> None:
@@ -74,6 +68,3 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_response(status)
         self.end_headers()
         self.wfile.write(json.dumps(document).encode())
-
-    def log_message(self, format: str, *args: object) -> None:
-        pass

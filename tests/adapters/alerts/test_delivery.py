@@ -75,11 +75,11 @@ class Scenario:
 def test_webhook_receives_firing_and_resolved_alerts_in_the_alertmanager_webhook_format(
     hook: Webhook,
 ) -> None:
-    receiver = web(f"http://me:p%40ss@{hook.place}/a/b?token=s3cret")
+    receiver = web(f"http://me:p%40ss@{hook.address}/a/b?token=s3cret")
     receiver.send([ALERT, replace(ALERT, ends_at=BEGIN + 90.5)])
     first, second = hook.posted
     assert (first.path, first.headers["Authorization"]) == ("/a/b?token=s3cret", "Basic bWU6cEBzcw==")
-    assert receiver.name == f"webhook {hook.place}"
+    assert receiver.name == f"webhook {hook.address}"
     assert [(one.document["version"], one.document["status"]) for one in hook.posted] == [
         ("4", "firing"), ("4", "resolved"),
     ]  # fmt: skip
@@ -113,7 +113,7 @@ def test_webhook_delivery_is_retried_with_backoff_after_repeated_http_401_respon
 ) -> None:
     now = 0.0
     monkeypatch.setattr(receivers, "LoginBackoff", lambda: LoginBackoff(lambda: now))
-    receiver = web(f"http://me:wrong@{hook.place}/")
+    receiver = web(f"http://me:wrong@{hook.address}/")
     for now in (0, 30, 630):  # noqa: B007 - the clock reads it
         hook.status = 401
         with pytest.raises(AlertRejectedError, match="401"):
@@ -190,7 +190,7 @@ async def test_firing_and_resolved_alerts_are_periodically_resent_to_alertmanage
 ) -> None:
     scenario = Scenario()
     alert_sender = AlertSender(
-        web(f"http://{hook.place}/am/api/v2/alerts"), scenario.book, lambda: None, lambda _: None
+        web(f"http://{hook.address}/am/api/v2/alerts"), scenario.book, lambda: None, lambda _: None
     )
     scenario.set_problems("a", "b")
     await alert_sender.deliver()
@@ -213,7 +213,7 @@ async def test_resolved_alert_is_resent_to_alertmanager_for_five_minutes(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     scenario = Scenario()
-    receiver = web(f"http://{hook.place}/api/v2/alerts")
+    receiver = web(f"http://{hook.address}/api/v2/alerts")
     scenario.set_problems("a")
     scenario.set_problems()
     posts = []
@@ -325,7 +325,7 @@ def test_webhook_error_includes_the_response_body_with_secrets_masked(hook: Webh
     hook.status = 400
     hook.body = b"no channel\n for /hooks/T0123456789?token=s3cret as me:p@ss " + b"x" * 10_000
     with pytest.raises(AlertRejectedError, match=r"Bad Request$") as raised:
-        web(f"http://me:p%40ss@{hook.place}/hooks/T0123456789?token=s3cret").send([ALERT])
+        web(f"http://me:p%40ss@{hook.address}/hooks/T0123456789?token=s3cret").send([ALERT])
     assert raised.value.response == "no channel for /hooks/***?token=*** as me:*** ".ljust(200, "x")
 
 

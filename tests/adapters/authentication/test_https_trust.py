@@ -27,7 +27,7 @@ def services_that_accept_another_hosts_certificate(properties):
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(CERTIFICATES / "elsewhere.pem")
     with serving(tls) as server:
-        url = f"https://ann:secret@127.0.0.1:{server.server_port}"
+        url = f"https://ann:secret@127.0.0.1:{server.port}"
         address = parse_web_address(url, "")
         target = ConnectionConfig(security=parse_security(properties, "file"), connect=(address,))
         registry = RegistryClient(url, PATIENCE_S, None, target.registry_trust(url))

@@ -265,7 +265,7 @@ async def test_schema_registry_and_connect_clients_use_the_java_keystores_from_t
     target = ConnectionConfig((Address("127.0.0.1", 1),), security=security)
     with serving(server) as web:
         web.responses.update({"/subjects": b'["a"]', "/": b'{"kafka_cluster_id": "id"}'})
-        url = f"https://127.0.0.1:{web.server_port}"
+        url = f"https://127.0.0.1:{web.port}"
         assert SubjectRegistry(url, PATIENCE_S, None, target.registry_trust(url)).names() == ("a",)
         worker = ConnectWorker(
             parse_web_address(url, ""), timeout_s=PATIENCE_S, tls=target.registry_trust(url)

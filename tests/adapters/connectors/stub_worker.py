@@ -6,12 +6,12 @@ import contextlib
 import json
 import ssl
 import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
-from types import TracebackType
-from typing import Any, Final, Self
+from typing import Any, Final
 from urllib.parse import unquote, urlsplit
 
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.patience import PROCESS_PATIENCE_S
 
 WORKER: Final = "10.0.0.7:8083"
@@ -31,7 +31,7 @@ GONE: Final = (
 HttpResponse = tuple[int, Any]
 
 
-class StubWorker:
+class StubWorker(HttpServer):
     """A context manager that runs the worker. `refuses` sets an error for all requests, or by method and path."""
 
     def __init__(self, certificate: Path | None = None) -> None:
@@ -62,39 +62,21 @@ class StubWorker:
         self.goes_on.set()
         stub = self
 
-        class Handler(BaseHTTPRequestHandler):
+        class Handler(QuietHandler):
             def _respond(self) -> None:
                 stub._respond(self)
 
             do_GET = do_PUT = do_POST = do_PATCH = do_DELETE = _respond
 
-            def log_message(self, *_: Any) -> None:
-                pass
-
-        self._server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self._server.daemon_threads = True
-        self._scheme = "http" if certificate is None else "https"
+        tls = None
         if certificate is not None:
             tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             tls.load_cert_chain(certificate)
-            self._server.socket = tls.wrap_socket(self._server.socket, server_side=True)
-        self._thread = threading.Thread(target=self._server.serve_forever, kwargs={"poll_interval": 0.02})
+        super().__init__(Handler, tls)
 
-    def __enter__(self) -> Self:
-        self._thread.start()
-        return self
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def stop(self) -> None:
         self.goes_on.set()
-        self._server.shutdown()
-        self._thread.join()
-        self._server.server_close()
-
-    @property
-    def url(self) -> str:
-        return f"{self._scheme}://127.0.0.1:{self._server.server_port}"
+        super().stop()
 
     @property
     def changes(self) -> list[str]:

@@ -3,19 +3,17 @@
 from __future__ import annotations
 
 import ssl
-import threading
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from ktui.adapters.common.web_address import WebAddress, parse_web_address
+from tests.support.network.http_server import HttpServer, QuietHandler
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 
 
-class KeepAliveHandler(BaseHTTPRequestHandler):
+class KeepAliveHandler(QuietHandler):
     """A handler that keeps connections alive, as most servers do, and responds from `responses` by path."""
 
     protocol_version = "HTTP/1.1"
@@ -47,17 +45,10 @@ class KeepAliveHandler(BaseHTTPRequestHandler):
 
     do_POST = do_PUT = do_DELETE = do_GET
 
-    def log_message(self, format: str, *arguments: object) -> None:
-        """Print nothing."""
 
-
-class Server(ThreadingHTTPServer):
-    daemon_threads = True
-
-    def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), KeepAliveHandler)
+class Server(HttpServer):
+    def __init__(self, tls: ssl.SSLContext | None) -> None:
         self.responses: dict[str, bytes] = {"/a": b"[1]"}
-        self.connections: list[Any] = []
         self.requests: list[str] = []
         self.headers: list[Any] = []
         self.errors: dict[str, tuple[int, dict[str, str], bytes]] = {}
@@ -66,14 +57,11 @@ class Server(ThreadingHTTPServer):
         """For some paths, a function that writes the whole response. The connection is closed afterwards."""
         self.retry_afters: list[str] = []
         """The `Retry-After` values of the next responses, which have the status 429."""
-
-    def process_request(self, request: Any, client_address: Any) -> None:
-        self.connections.append(request)
-        super().process_request(request, client_address)
+        super().__init__(KeepAliveHandler, tls)
 
     @property
     def address(self) -> WebAddress:
-        return parse_web_address(f"http://127.0.0.1:{self.server_port}", "")
+        return parse_web_address(f"http://127.0.0.1:{self.port}", "")
 
 
 def server_tls() -> ssl.SSLContext:
@@ -82,14 +70,5 @@ def server_tls() -> ssl.SSLContext:
     return tls
 
 
-@contextmanager
-def serving(tls: ssl.SSLContext | None = None) -> Iterator[Server]:
-    server = Server()
-    if tls is not None:
-        server.socket = tls.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
-    try:
-        yield server
-    finally:
-        server.shutdown()
-        server.server_close()
+def serving(tls: ssl.SSLContext | None = None) -> Server:
+    return Server(tls)

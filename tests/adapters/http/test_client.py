@@ -31,7 +31,7 @@ def test_http_client_reuses_one_connection_for_many_requests() -> None:
             assert client.request("/a") == b"[1]"
             with pytest.raises(HttpError, match="404"):
                 client.request("/unknown")
-        assert len(server.connections) == 1
+        assert len(server.connected_at) == 1
 
 
 def test_http_client_does_not_reuse_a_connection_that_the_server_closed() -> None:
@@ -39,8 +39,8 @@ def test_http_client_does_not_reuse_a_connection_that_the_server_closed() -> Non
         client = HttpClient(server.address, 20, None, None)
         for count in (1, 2):
             assert client.request("/a") == b"[1]"
-            assert len(server.connections) == count
-            server.shutdown_request(server.connections[-1])
+            assert len(server.connected_at) == count
+            server.disconnect_clients()
 
 
 def test_http_connection_through_a_proxy_is_reused() -> None:
@@ -74,7 +74,7 @@ def test_schema_registry_certificate_is_verified_with_the_kafka_client_truststor
     target = ConnectionConfig((Address("b", 1),), command_config=str(config))
     with serving(tls) as server:
         server.responses["/subjects"] = b'["b", "a"]'
-        url = f"https://localhost:{server.server_port}"
+        url = f"https://localhost:{server.port}"
         with pytest.raises(RegistryError, match=r"not trusted .* ssl\.truststore\.location"):
             SubjectRegistry(url, 20).names()
         assert SubjectRegistry(url, 20, None, target.registry_trust(url)).names() == ("a", "b")
@@ -82,7 +82,7 @@ def test_schema_registry_certificate_is_verified_with_the_kafka_client_truststor
 
 
 def client_with_login(server):
-    return HttpClient(parse_web_address(f"http://ann:secret@127.0.0.1:{server.server_port}", ""), 20)
+    return HttpClient(parse_web_address(f"http://ann:secret@127.0.0.1:{server.port}", ""), 20)
 
 
 async def test_metrics_certificate_is_verified_with_the_kafka_client_truststore(tmp_path):
@@ -90,7 +90,7 @@ async def test_metrics_certificate_is_verified_with_the_kafka_client_truststore(
     config.write_text(f"ssl.truststore.location={CERTIFICATES / 'authority.pem'}")
     with serving(server_tls()) as server:
         server.responses["/metrics/?a=b"] = b"text"
-        url = f"https://localhost:{server.server_port}/metrics/?a=b"
+        url = f"https://localhost:{server.port}/metrics/?a=b"
         endpoint = MetricsEndpoint(url, None, ConnectionConfig(command_config=str(config)).metrics_trust)
         assert await endpoint.fetch_parsed(b"", str) == "text"
 
@@ -111,7 +111,7 @@ def test_read_follows_a_redirect_on_its_server_but_a_change_does_not(status):
 )
 def test_nothing_follows_a_redirect_to_another_server(location):
     with serving() as server, serving() as other:
-        location = location.format(own=server.server_port, other=other.server_port)
+        location = location.format(own=server.port, other=other.port)
         server.errors["/old"] = (307, {"Location": f"{location}/a"}, b"")
         with pytest.raises(HttpError, match=r"another server|invalid URL"):
             client_with_login(server).request("/old")
@@ -121,8 +121,8 @@ def test_nothing_follows_a_redirect_to_another_server(location):
 def test_redirect_may_lead_to_https_on_the_same_host_but_not_back(monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", str(CERTIFICATES / "authority.pem"))
     with serving() as plain, serving(server_tls()) as secure:
-        plain_url = f"http://localhost:{plain.server_port}"
-        secure_url = f"https://localhost:{secure.server_port}"
+        plain_url = f"http://localhost:{plain.port}"
+        secure_url = f"https://localhost:{secure.port}"
         plain.errors["/up"] = (301, {"Location": f"{secure_url}/a"}, b"")
         secure.errors["/down"] = (301, {"Location": f"{plain_url}/a"}, b"")
         assert HttpClient(WebAddress(plain_url), 20).request("/up") == b"[1]"
@@ -139,7 +139,7 @@ def test_redirect_loop_ends():
 
 def test_change_that_is_redirected_to_https_suggests_that_url():
     with serving() as server:
-        server.errors["/old"] = (308, {"Location": f"https://127.0.0.1:{server.server_port}/old"}, b"")
+        server.errors["/old"] = (308, {"Location": f"https://127.0.0.1:{server.port}/old"}, b"")
         with pytest.raises(HttpError, match="use the server's https:// URL"):
             client_with_login(server).request("/old", method="DELETE")
 
@@ -150,7 +150,7 @@ def test_wrong_hostname_is_explained_once_with_the_property_of_the_service(tmp_p
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(CERTIFICATES / "elsewhere.pem")
     with serving(tls) as server:
-        url = f"https://127.0.0.1:{server.server_port}"
+        url = f"https://127.0.0.1:{server.port}"
         trust = ConnectionConfig(command_config=str(config)).registry_trust(url)
         with pytest.raises(RegistryError, match=r"another host.* schema\.registry\.ssl\.endpoint"):
             SubjectRegistry(url, 20, None, trust).names()

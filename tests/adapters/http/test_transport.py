@@ -81,7 +81,7 @@ def test_tunnel_that_closes_after_the_request_is_sent_gives_its_reason(server):
     server.scripts["/a"] = lambda stream: None
     error = failure(HttpClient(server.address, 20, Direct("bastion")))
     assert (str(error), error.outcome) == (
-        f"bastion cannot reach 127.0.0.1:{server.server_port}",
+        f"bastion cannot reach 127.0.0.1:{server.port}",
         Outcome.UNKNOWN,
     )
 
@@ -90,7 +90,7 @@ def test_refused_connection_and_failed_handshake_send_nothing(server):
     error = failure(HttpClient(WebAddress(f"http://{closed_port()}"), 20))
     assert (str(error), error.outcome) == ("connection refused", Outcome.NOT_SENT)
     with serving(server_tls()) as untrusted:
-        error = failure(HttpClient(WebAddress(f"https://localhost:{untrusted.server_port}"), 20))
+        error = failure(HttpClient(WebAddress(f"https://localhost:{untrusted.port}"), 20))
     assert ("not trusted" in str(error), error.outcome) == (True, Outcome.NOT_SENT)
 
 
@@ -110,7 +110,7 @@ def test_idle_connection_is_not_reused(server, monkeypatch):
     monkeypatch.setattr(connections, "_MAX_IDLE_S", 0)
     client = HttpClient(server.address, 20)
     assert client.request("/a") == client.request("/a")
-    assert len(server.connections) == 2
+    assert len(server.connected_at) == 2
 
 
 def test_response_above_the_size_limit_fails_and_does_not_spoil_the_next(server):
@@ -144,7 +144,7 @@ def test_path_is_sent_unchanged_and_is_not_logged(server, caplog):
 
 @pytest.mark.parametrize("prefix", ["http://", ""])
 def test_http_proxy_variable_applies_with_its_credentials(server, monkeypatch, prefix):
-    monkeypatch.setenv("HTTP_PROXY", f"{prefix}ann:a%20b@127.0.0.1:{server.server_port}")
+    monkeypatch.setenv("HTTP_PROXY", f"{prefix}ann:a%20b@127.0.0.1:{server.port}")
     url = f"http://{closed_port()}"
     server.responses[f"{url}/a"] = b"proxied"
     assert HttpClient(WebAddress(url), 20).request("/a") == b"proxied"
@@ -157,7 +157,7 @@ def test_http_proxy_variable_applies_with_its_credentials(server, monkeypatch, p
 def test_https_proxy_variable_applies_and_the_server_does_not_get_its_credentials(monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", str(CERTIFICATES / "authority.pem"))
     with serving(server_tls()) as server, HttpConnect(wants_login=True) as proxy:
-        address = WebAddress(f"https://localhost:{server.server_port}")
+        address = WebAddress(f"https://localhost:{server.port}")
         monkeypatch.setenv("HTTPS_PROXY", f"http://{proxy.address}")
         error = failure(HttpClient(address, 20))
         assert ("407" in str(error), error.outcome) == (True, Outcome.NOT_SENT)
@@ -165,7 +165,7 @@ def test_https_proxy_variable_applies_and_the_server_does_not_get_its_credential
         monkeypatch.setattr(connections, "_MAX_IDLE_S", 0)
         client = HttpClient(address, 20)
         assert [client.request("/a"), client.request("/a")] == [b"[1]"] * 2
-        assert proxy.received == [("localhost", server.server_port)] * 2
+        assert proxy.received == [("localhost", server.port)] * 2
         assert "Proxy-Authorization" not in server.headers[0]
 
 

@@ -8,10 +8,10 @@ import re
 import threading
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from types import TracebackType
 from typing import Any, Final, Self
 from urllib.parse import parse_qsl, unquote, urlsplit
+
+from tests.support.network.http_server import HttpServer, QuietHandler
 
 
 @dataclass(frozen=True)
@@ -95,26 +95,18 @@ class StatefulRegistry:
     """Requests whose path contains this never get a response."""
     statuses: dict[str, tuple[int, object]] = field(default_factory=dict)
     """The responses that replace those of requests with this start, such as `DELETE /subjects`, once applied."""
-    _is_over: threading.Event = field(default_factory=threading.Event)
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def __enter__(self) -> Self:
-        self._server = ThreadingHTTPServer(("127.0.0.1", 0), _handler(self))
-        self._thread = threading.Thread(target=self._server.serve_forever, kwargs={"poll_interval": 0.02})
-        self._thread.start()
+        self._server = HttpServer(_handler(self))
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        self._is_over.set()
-        self._server.shutdown()
-        self._thread.join()
-        self._server.server_close()
+    def __exit__(self, *_: object) -> None:
+        self._server.stop()
 
     @property
     def url(self) -> str:
-        return f"http://127.0.0.1:{self._server.server_port}{self.release.base}"
+        return f"{self._server.url}{self.release.base}"
 
     def add(self, subject: str, schema: object, kind: str = "AVRO", *uses: tuple[str, str, int]) -> int:
         """Register a schema and return its ID."""
@@ -135,7 +127,7 @@ class StatefulRegistry:
         if method in ("PUT", "DELETE") or (method == "POST" and path.endswith("/versions")):
             self.changes.append(f"{method} {path}{f'?{parts.query}' if parts.query else ''}")
         if f"/{self.hanging}/" in path:
-            self._is_over.wait()
+            self._server.stopping.wait()
         response = self._apply(method, re.sub("(?<=/subjects/)[^/]+", self._resolve_alias, path), query, sent)
         replaced = (each for start, each in self.statuses.items() if f"{method} {path}".startswith(start))
         return next(replaced, response)
@@ -320,8 +312,8 @@ class StatefulRegistry:
         return sent
 
 
-def _handler(registry: StatefulRegistry) -> type[BaseHTTPRequestHandler]:
-    class Handler(BaseHTTPRequestHandler):
+def _handler(registry: StatefulRegistry) -> type[QuietHandler]:
+    class Handler(QuietHandler):
         def _respond(self) -> None:
             length = int(self.headers.get("Content-Length") or 0)
             sent = json.loads(self.rfile.read(length)) if length else None
@@ -334,8 +326,5 @@ def _handler(registry: StatefulRegistry) -> type[BaseHTTPRequestHandler]:
                 self.wfile.write(body)
 
         do_GET = do_POST = do_PUT = do_DELETE = _respond
-
-        def log_message(self, *_: Any) -> None:
-            pass
 
     return Handler

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import threading
 from concurrent.futures import ThreadPoolExecutor
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
@@ -19,6 +17,7 @@ from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.tunnels.proxies import Proxy
 from ktui.adapters.tunnels.ssh import SshTunnel
 from ktui.adapters.tunnels.tunnel import TunnelError
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.network.proxies import HttpConnect, Socks
 
 MINUTE = 60
@@ -106,7 +105,7 @@ def test_ssh_stops_retrying_after_three_authentication_failures(
     assert (tmp_path / "ssh.log").read_text().count("asked") == prompt_count + 2
 
 
-class Locked(BaseHTTPRequestHandler):
+class Locked(QuietHandler):
     request_count = 0
 
     def do_GET(self) -> None:
@@ -115,15 +114,11 @@ class Locked(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(b"who are you?")
 
-    def log_message(self, format: str, *arguments: object) -> None:
-        """Nothing is printed."""
-
 
 def test_rejected_registry_credentials_are_sent_at_most_three_times(clock: Clock) -> None:
     """The limit is shared, although each screen has its own client."""
-    with ThreadingHTTPServer(("127.0.0.1", 0), Locked) as server:
-        threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
-        url = f"http://ann:wrong@127.0.0.1:{server.server_port}"
+    with HttpServer(Locked) as server:
+        url = f"http://ann:wrong@127.0.0.1:{server.port}"
 
         def refused() -> None:
             there = HttpClient(parse_web_address(url, "no address"), 5, None, None)
@@ -139,4 +134,3 @@ def test_rejected_registry_credentials_are_sent_at_most_three_times(clock: Clock
         refused()
         refused()
         assert Locked.request_count == 4
-        server.shutdown()

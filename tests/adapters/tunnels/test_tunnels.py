@@ -8,10 +8,8 @@ import signal
 import subprocess
 import sys
 import textwrap
-import threading
 import time
 from collections.abc import Callable, Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import psutil
@@ -33,6 +31,7 @@ from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.connections.tls_stubs import TRUST, server
 from tests.adapters.rates.sample_metrics import STRIMZI
 from tests.adapters.tunnels.route_helpers import REQUEST, children
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.network.non_kafka_servers import black_hole, closed_port, web_server
 from tests.support.network.proxies import RELAY, HttpConnect, Socks
 from tests.support.patience import PROCESS_PATIENCE_S
@@ -211,14 +210,11 @@ def test_no_tunnel_process_outlives_a_killed_ktui(tmp_path: Path) -> None:
     wait_until(lambda: not any(map(psutil.pid_exists, map(int, pids))) and not Path(directory).exists())
 
 
-class Counters(BaseHTTPRequestHandler):
+class Counters(QuietHandler):
     def do_GET(self) -> None:
         self.send_response(200)
         self.end_headers()
         self.wfile.write(STRIMZI.encode())
-
-    def log_message(self, format: str, *arguments: object) -> None:
-        """Nothing is printed."""
 
 
 async def test_metrics_requests_go_through_the_tunnel_even_if_http_proxy_is_set(
@@ -226,36 +222,25 @@ async def test_metrics_requests_go_through_the_tunnel_even_if_http_proxy_is_set(
 ) -> None:
     """Proxies from the environment are ignored."""
     monkeypatch.setenv("http_proxy", f"http://{closed_port()}")
-    web = ThreadingHTTPServer(("127.0.0.1", 0), Counters)
-    threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
-    try:
-        url = f"http://b1.invalid:{web.server_address[1]}/metrics"
+    with HttpServer(Counters) as web:
+        url = f"http://b1.invalid:{web.port}/metrics"
         assert (await MetricsEndpoint(url, parse_via(via)).fetch()).handler_idle == 0.97
-    finally:
-        web.shutdown()
-        web.server_close()
 
 
 async def test_https_through_a_tunnel_verifies_the_server_hostname(
     via: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    web = ThreadingHTTPServer(("127.0.0.1", 0), Counters)
-    web.socket = server().wrap_socket(web.socket, server_side=True)
-    threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
     monkeypatch.setenv("SSL_CERT_FILE", TRUST.rpartition("=")[2].strip())
 
     def get(host: str) -> bytes:
         return HttpClient(
-            WebAddress(f"https://{host}:{web.server_address[1]}"), PROCESS_PATIENCE_S, parse_via(via)
+            WebAddress(f"https://{host}:{web.port}"), PROCESS_PATIENCE_S, parse_via(via)
         ).request("/")
 
-    try:
+    with HttpServer(Counters, server()) as web:
         assert await asyncio.to_thread(get, "localhost")
         with pytest.raises(HttpError, match="certificate is for another host"):
             await asyncio.to_thread(get, "b1.invalid")
-    finally:
-        web.shutdown()
-        web.server_close()
 
 
 async def test_address_override_for_host_and_port_wins_over_an_override_for_the_host_alone() -> None:

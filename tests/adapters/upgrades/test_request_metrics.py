@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import json
-from http.server import BaseHTTPRequestHandler, HTTPServer
-from threading import Thread
 
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from ktui.adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_request_metrics
+from tests.support.network.http_server import HttpServer, QuietHandler
 
 
 def test_request_metrics_are_ignored_if_the_api_version_is_missing_or_the_count_is_zero() -> None:
@@ -20,7 +19,7 @@ kafka_network_RequestMetrics_Count{request="Fetch",version="3",clientSoftwareNam
     assert parse_request_metrics(text) == {("Produce", 2, None), ("Fetch", 3, "old 1")}
 
 
-class Jolokia(BaseHTTPRequestHandler):
+class Jolokia(QuietHandler):
     """Serves one MBean for `RequestsPerSec`, and an error for anything else."""
 
     def do_POST(self) -> None:
@@ -36,7 +35,6 @@ class Jolokia(BaseHTTPRequestHandler):
 
 
 async def test_api_versions_used_by_clients_are_read_from_jolokia() -> None:
-    with HTTPServer(("127.0.0.1", 0), Jolokia) as server:
-        Thread(target=server.handle_request, daemon=True).start()
-        endpoint = MetricsEndpoint(f"http://127.0.0.1:{server.server_port}/jolokia")
+    with HttpServer(Jolokia) as server:
+        endpoint = MetricsEndpoint(f"{server.url}/jolokia")
         assert await endpoint.fetch_parsed(JOLOKIA_REQUEST, parse_request_metrics) == {("Produce", 2, None)}

@@ -98,7 +98,7 @@ def test_restarted_watcher_does_not_resend_credentials_that_a_connect_worker_rej
 ) -> None:
     monkeypatch.setenv("no_proxy", "*")
     with Webhook() as worker:
-        address = parse_web_address(f"http://me:wrong@{worker.place}", "-")
+        address = parse_web_address(f"http://me:wrong@{worker.address}", "-")
         assert address.login is not None
         for worker.status in (401, 200):
             monkeypatch.setattr(login_gate, "_gates", {})

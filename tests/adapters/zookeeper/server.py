@@ -5,14 +5,13 @@ from __future__ import annotations
 import asyncio
 import ssl
 import struct
-from types import TracebackType
 from typing import Self
 
-from ktui.adapters.common.addresses import Address
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
 from tests.adapters.zookeeper.raw import got_data, got_names, multi_read_response, stat
 from tests.adapters.zookeeper.tree import Tree
+from tests.support.network.stream_server import StreamServer
 
 UNIMPLEMENTED = -6
 REQUIRES_SASL = -124
@@ -26,7 +25,7 @@ class FakeServer:
 
     def __init__(self, tree: Tree, tls: ssl.SSLContext | None = None) -> None:
         self.tree = tree
-        self._tls = tls
+        self._server = StreamServer(self._serve, tls)
         self.version: str | None = "3.8.4"
         """The version that `srvr` reports, or None if the command is not allowed."""
         self.has_multi_read = True
@@ -38,47 +37,33 @@ class FakeServer:
         """Whether it disconnects clients that have seen a later transaction, as ZooKeeper does."""
         self.opcodes: list[int] = []
         self.auth: list[bytes] = []
-        self.connections: list[asyncio.StreamWriter] = []
+        self.connections = 0
         self._sessions = 0
-        self._serving: set[asyncio.Task[None]] = set()
 
     async def __aenter__(self) -> Self:
-        self._server = await asyncio.start_server(self._serve, "127.0.0.1", 0, ssl=self._tls)
+        await self._server.start()
         return self
 
-    async def __aexit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        self._server.close()
-        self.drop()
-        await asyncio.gather(*self._serving)
+    async def __aexit__(self, *_: object) -> None:
+        await self._server.stop()
 
     @property
     def ensemble(self) -> Ensemble:
-        return Ensemble((Address("127.0.0.1", self._server.sockets[0].getsockname()[1]),))
+        return Ensemble((self._server.address,))
 
     def drop(self) -> None:
         """Break every connection."""
-        for writer in self.connections:
-            writer.close()
-        self.connections.clear()
+        self._server.disconnect_clients()
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self.connections.append(writer)
-        if task := asyncio.current_task():
-            self._serving.add(task)
-        try:
-            (length,) = struct.unpack("!i", await reader.readexactly(4))
-            if self.is_silent:
-                await reader.read()
-            elif length == SRVR:
-                writer.write(self._srvr())
-            else:
-                await self._session(await reader.readexactly(length), reader, writer)
-        except asyncio.IncompleteReadError, ConnectionError:
-            pass
-        finally:
-            writer.close()
+        self.connections += 1
+        (length,) = struct.unpack("!i", await reader.readexactly(4))
+        if self.is_silent:
+            await reader.read()
+        elif length == SRVR:
+            writer.write(self._srvr())
+        else:
+            await self._session(await reader.readexactly(length), reader, writer)
 
     def _srvr(self) -> bytes:
         if self.version is None:

@@ -88,7 +88,7 @@ class Foreign(StubLink):
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        self._stranger.__exit__(kind, error, trace)
+        self._stranger.stop()
 
     @property
     def versions(self) -> dict[int, tuple[int, int]]:

@@ -77,7 +77,7 @@ class SizedCluster(BigCluster):
     def down(self) -> None:
         """Stop the servers and close the ports."""
         for listener in self._listeners.values():
-            listener.__exit__(None, None, None)
+            listener.stop()
         super().down()
 
     def stored_bytes(self, broker: int) -> int:
@@ -102,7 +102,7 @@ class SizedCluster(BigCluster):
 
     def _serve(self, broker: int, client: socket.socket) -> None:
         """Handle one connection's requests in order, as a broker does."""
-        with client, socket.create_connection((_HOST, self._broker.port)) as server:
+        with client, self._listeners[broker].connect_to(_HOST, self._broker.port) as server:
             requests = client.makefile("rb")
             responses = server.makefile("rb")
             while request := _read_frame(requests):

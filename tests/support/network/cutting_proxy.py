@@ -2,21 +2,19 @@
 
 from __future__ import annotations
 
-import contextlib
 import socket
 import struct
 import threading
-from types import TracebackType
-from typing import Final, Self
+from typing import Final
 
-from tests.support.network.non_kafka_servers import disconnect
+from tests.support.network.non_kafka_servers import LocalServer
 
 HOST: Final = "127.0.0.1"
 DRY_RUNS: Final = frozenset({19, 37, 44})
 """CreateTopics, CreatePartitions and IncrementalAlterConfigs, whose flexible versions end with `validate_only`."""
 
 
-class CuttingProxy:
+class CuttingProxy(LocalServer):
     """Handles each connection's requests in order, as brokers do."""
 
     def __init__(self, port: int, to: int) -> None:
@@ -28,21 +26,10 @@ class CuttingProxy:
         self._stays_dark = False
         self._is_dark = threading.Event()
         self._was_cut = threading.Event()
-        self._open: set[socket.socket] = set()
         self._listened_to: frozenset[int] = frozenset()
         self.heard: list[bytes] = []
         """The recorded requests, without their length prefix."""
-        self._listener = socket.create_server((HOST, port), backlog=50)
-        threading.Thread(target=self._accept, name="proxy", daemon=True).start()
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(
-        self, _kind: type[BaseException] | None, _error: BaseException | None, _trace: TracebackType | None
-    ) -> None:
-        disconnect(self._listener)
-        self._hang_up()
+        super().__init__(self._forward, port)
 
     def cut(self, api_key: int, *, is_done: bool = True, stays_dark: bool = False) -> None:
         """Break the connection on the next request of this type that is not a dry run.
@@ -74,25 +61,13 @@ class CuttingProxy:
     def was_cut(self) -> bool:
         return self._was_cut.is_set()
 
-    def _accept(self) -> None:
-        while True:
-            try:
-                client, _ = self._listener.accept()
-            except OSError:
-                return
-            if self._is_dark.is_set():
-                client.close()
-                continue
-            threading.Thread(target=self._serve, args=(client,), daemon=True).start()
-
-    def _serve(self, client: socket.socket) -> None:
-        with contextlib.suppress(OSError), client, socket.create_connection((HOST, self._to)) as server:
-            self._open |= {client, server}
-            try:
-                while (request := _frame(client)) is not None and self._passes(request, client, server):
-                    pass
-            finally:
-                self._open -= {client, server}
+    def _forward(self, client: socket.socket) -> None:
+        if self._is_dark.is_set():
+            client.close()
+            return
+        with client, self.connect_to(HOST, self._to) as server:
+            while (request := _frame(client)) is not None and self._passes(request, client, server):
+                pass
 
     def _passes(self, request: bytes, client: socket.socket, server: socket.socket) -> bool:
         """Forward one request, and return False if the connection must be broken."""
@@ -123,12 +98,7 @@ class CuttingProxy:
         self._was_cut.set()
         if self._stays_dark:
             self._is_dark.set()
-            self._hang_up()
-
-    def _hang_up(self) -> None:
-        for connection in list(self._open):
-            with contextlib.suppress(OSError):
-                connection.shutdown(socket.SHUT_RDWR)
+            self.disconnect_clients()
 
 
 def _frame(connection: socket.socket) -> bytes | None:

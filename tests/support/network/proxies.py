@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from tests.support.network.non_kafka_servers import LocalServer, pump_both
+from tests.support.network.non_kafka_servers import LocalServer
 
 RELAY: Final = f"{sys.executable} {Path(__file__).with_name('relay.py')} {{host}} {{port}}"
 """A proxy command that relays one connection."""
@@ -51,12 +51,11 @@ class _Proxy(LocalServer):
         if server is None:
             client.close()
             return
-        self._held.append(server)
-        pump_both(client, server)
+        self.relay(client, server)
 
     def _reach(self, host: str, port: int) -> socket.socket:
         self.received.append((host, port))
-        return socket.create_connection((resolve_proxied_host(host), port))
+        return self.connect_to(resolve_proxied_host(host), port)
 
 
 class Socks(_Proxy):

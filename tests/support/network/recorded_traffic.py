@@ -107,12 +107,9 @@ class RecordingProxy(Socks):
         if server is None:
             client.close()
             return
-        self._held.append(server)
         conversation = Conversation(server.getpeername()[:2])
         self.conversations.append(conversation)
-        threading.Thread(
-            target=self._record_requests, args=(client, server, conversation), daemon=True
-        ).start()
+        self.start_thread(self._record_requests, client, server, conversation)
         for frame in _frames(server, client):
             conversation.answers.append(RecordedResponse.of(frame[4:]))
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from tests.support.network.http_server import HttpServer, QuietHandler
 
 
 @contextmanager
@@ -14,20 +14,17 @@ def slow_exporter(delay_s: float, body: Callable[[], str]) -> Iterator[tuple[str
     """Yield the URL, and a list of the times at which scrapes started."""
     starts: list[float] = []
 
-    class Handler(BaseHTTPRequestHandler):
+    class Handler(QuietHandler):
         def do_GET(self) -> None:
-            starts.append(time.monotonic())
-            time.sleep(delay_s)
+            starts.append(start := time.monotonic())
+            while (
+                left_s := start + delay_s - time.monotonic()
+            ) > 0:  # The event's timeout ignores virtual time.
+                if self.server.stopping.wait(left_s):
+                    return
             self.send_response(200)
             self.end_headers()
             self.wfile.write(body().encode())
 
-        def log_message(self, format: str, *arguments: object) -> None:
-            """Print nothing."""
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        try:
-            yield f"http://127.0.0.1:{server.server_address[1]}/metrics", starts
-        finally:
-            server.shutdown()
+    with HttpServer(Handler) as server:
+        yield f"{server.url}/metrics", starts

@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Any, Final, Self
 
 from ktui.adapters.client.connections.codec import ApiKey
+from tests.support.network.stream_server import StreamServer
 
 HOST: Final = "127.0.0.1"
 _LOCAL_NAMES: Final = (HOST, "localhost")
@@ -57,8 +58,7 @@ class SlowLink:
         """The added round-trip time of single nodes, by real port."""
         self.is_dropped = False
         self._ports: dict[int, int] = {}
-        self._servers: dict[int, asyncio.Server] = {}
-        self._relays: set[asyncio.Task[None]] = set()
+        self._servers: dict[int, StreamServer] = {}
         self._numbers = itertools.count(1)
         self._free_at = {"up": 0.0, "down": 0.0}
         self._loop = asyncio.new_event_loop()
@@ -70,8 +70,7 @@ class SlowLink:
 
     def __exit__(self, *_: object) -> None:
         for server in self._servers.values():
-            self._loop.call_soon_threadsafe(server.close)
-        self._run(self._reset_connections())
+            self._run(server.stop())
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join()
         self._loop.close()
@@ -153,8 +152,9 @@ class SlowLink:
             if pem is not None:
                 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
                 tls.load_cert_chain(pem)
-            self._servers[port] = await asyncio.start_server(partial(self._accept, port, tls), HOST, 0)
-            self._ports[port] = self._servers[port].sockets[0].getsockname()[1]
+            server = self._servers[port] = StreamServer(partial(self._accept, port, tls))
+            await server.start()
+            self._ports[port] = server.address.port
         return self._ports[port]
 
     def _accept(
@@ -163,22 +163,15 @@ class SlowLink:
         tls: ssl.SSLContext | None,
         reader: asyncio.StreamReader,
         writer: asyncio.StreamWriter,
-    ) -> None:
+    ) -> Coroutine[Any, Any, None]:
         transport: Any = writer.transport
         if tls is not None:
             transport.pause_reading()  # The ClientHello must stay in the socket until TLS starts.
-        task = self._loop.create_task(_Relay(self, next(self._numbers), port).run(reader, writer, tls))
-        self._relays.add(task)
-        task.add_done_callback(self._relays.discard)
-        # The callback keeps the writer alive, which would warn if it were collected while still open.
-        task.add_done_callback(lambda _: writer.transport.abort())
+        return _Relay(self, next(self._numbers), port).run(reader, writer, tls)
 
     async def _reset_connections(self) -> None:
         self.is_dropped = False
-        for task in self._relays:
-            task.cancel()
-        await asyncio.gather(*self._relays, return_exceptions=True)
-        await asyncio.sleep(0)
+        await asyncio.gather(*(server.reset() for server in self._servers.values()))
 
 
 class _Relay:
@@ -222,6 +215,7 @@ class _Relay:
                 pass
             finally:
                 server.transport.abort()
+                client.transport.abort()
 
     def _record(self, api: str, start: float, sent: int = 0) -> Exchange:
         exchange = Exchange(api, self._number, self._port, start, sent=sent)

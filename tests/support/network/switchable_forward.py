@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import contextlib
 import socket
-import threading
 from collections import defaultdict
 
-from tests.support.network.non_kafka_servers import LocalServer, _pump
+from tests.support.network.non_kafka_servers import LocalServer, pump
 
 
 class SwitchableForward(LocalServer):
@@ -22,17 +20,15 @@ class SwitchableForward(LocalServer):
     def switch_to(self, destination: str) -> None:
         """Break all connections, and forward new ones to this address."""
         self._destination = destination
-        for connection in list(self._held):
-            with contextlib.suppress(OSError):
-                connection.shutdown(socket.SHUT_RDWR)
+        self.disconnect_clients()
 
     def _forward(self, client: socket.socket) -> None:
         destination = self._destination
         host, _, port = destination.rpartition(":")
         keys: list[int] = []
         self.requests[destination].append(keys)
-        with client, socket.create_connection((host, int(port))) as server, client.makefile("rb") as stream:
-            threading.Thread(target=_pump, args=(server, client), daemon=True).start()
+        with client, self.connect_to(host, int(port)) as server, client.makefile("rb") as stream:
+            self.start_thread(pump, server, client)
             try:
                 while len(size := stream.read(4)) == 4:
                     request = stream.read(int.from_bytes(size, "big"))

@@ -10,7 +10,7 @@ from contextlib import ExitStack, contextmanager, suppress
 import pytest
 
 from ktui.adapters.sandbox import properties
-from tests.support.network.non_kafka_servers import LocalServer, pump_both
+from tests.support.network.non_kafka_servers import Forwarder
 
 
 class Gate:
@@ -27,13 +27,8 @@ class Gate:
             self._listener.shutdown(socket.SHUT_RDWR)
 
     def forward(self, destination: Callable[[], object]) -> None:
-        def relay(connection: socket.socket) -> None:
-            host, _, port = str(destination()).rpartition(":")
-            with connection, socket.create_connection((host, int(port))) as server:
-                pump_both(connection, server)
-
         self._listen(backlog=64)
-        self._stack.enter_context(LocalServer(relay, self._listener))
+        self._stack.enter_context(Forwarder(destination, port=self._listener))
 
     def drop(self) -> None:
         """Fill the backlog, so that the kernel ignores new connections."""

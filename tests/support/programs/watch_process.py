@@ -9,15 +9,14 @@ import signal
 import socket
 import subprocess
 import sys
-import threading
 import time
 import urllib.request
 from collections.abc import Mapping
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, Final, NamedTuple, Self
 
 from tests.support.clients.independent import becomes_true, wait_until
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.patience import PROCESS_PATIENCE_S, patient
 
 ROOT: Final = Path(__file__).resolve().parents[3]
@@ -138,7 +137,7 @@ class Posted(NamedTuple):
     document: Any
 
 
-class Webhook:
+class Webhook(HttpServer):
     """A webhook that responds with `status`, and records only the alerts that it accepts."""
 
     def __init__(self) -> None:
@@ -148,7 +147,7 @@ class Webhook:
         self.headers = {"Location": "/elsewhere"}
         hook = self
 
-        class Handler(BaseHTTPRequestHandler):
+        class Handler(QuietHandler):
             def do_POST(self) -> None:
                 document = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
                 status = hook.status
@@ -160,20 +159,11 @@ class Webhook:
                 self.end_headers()
                 self.wfile.write(hook.body)
 
-            def log_message(self, format: str, *args: Any) -> None:
-                pass
+        super().__init__(Handler)
 
-        self._server = ThreadingHTTPServer((HOST, 0), Handler)
-        self.place = f"{HOST}:{self._server.server_address[1]}"
-        self.url = f"http://{self.place}/hook"
-
-    def __enter__(self) -> Self:
-        threading.Thread(target=self._server.serve_forever, args=(0.01,), daemon=True).start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._server.shutdown()
-        self._server.server_close()
+    @property
+    def url(self) -> str:
+        return f"{super().url}/hook"
 
     @property
     def alerts(self) -> list[tuple[str, str]]:

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import threading
 from collections.abc import Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
@@ -15,6 +13,7 @@ from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.network.proxies import RELAY, Socks
 from tests.tui.cli.ktui_runner import ktui
@@ -31,24 +30,18 @@ sasl.oauthbearer.client.credentials.client.secret=hunter2
 """
 
 
-class Tokens(BaseHTTPRequestHandler):
+class Tokens(QuietHandler):
     def do_POST(self) -> None:
         self.send_response(200)
         self.end_headers()
         self.wfile.write(b'{"access_token": "the-token"}')
 
-    def log_message(self, format: str, *arguments: object) -> None:
-        """Nothing is printed."""
-
 
 @pytest.fixture
 def tokens() -> Iterator[int]:
     """Run an OAuth token endpoint and return its port."""
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Tokens)
-    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-    yield server.server_address[1]
-    server.shutdown()
-    server.server_close()
+    with HttpServer(Tokens) as server:
+        yield server.port
 
 
 def test_schema_registry_and_connect_worker_are_reached_through_the_proxy() -> None:

@@ -30,7 +30,7 @@ def load(tmp_path, monkeypatch):
 async def test_metrics_url_with_a_password_is_used_only_from_a_private_file(load, setting):
     with serving() as server:
         server.responses["/1"] = b"text"
-        setting = "metrics = " + setting.format(f"127.0.0.1:{server.server_port}")
+        setting = "metrics = " + setting.format(f"127.0.0.1:{server.port}")
         with pytest.raises(NoResponseError, match=r"line 3: .*metrics: .*chmod 600.*environment variable"):
             await MetricsEndpoint(load(setting, 0o644).metrics_urls_for({1: "b"})[1]).fetch()
         assert server.requests == []

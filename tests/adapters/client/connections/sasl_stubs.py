@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import ssl
 import struct
-import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from tests.adapters.client.connections.stub import Responder, Stub
+from tests.support.network.http_server import HttpServer, QuietHandler
 
 HANDSHAKE = 17
 AUTHENTICATE = 36
@@ -47,7 +46,7 @@ def stub(authenticate: Responder | bytes, handshake: bytes | None = None) -> Stu
     )
 
 
-class TokenEndpoint(BaseHTTPRequestHandler):
+class TokenEndpoint(QuietHandler):
     reply: tuple[int, bytes] = (200, b'{"access_token": "t1", "expires_in": 3600}')
     received: list[tuple[str | None, bytes]]
     url: str
@@ -65,9 +64,6 @@ class TokenEndpoint(BaseHTTPRequestHandler):
 
     do_GET = do_POST
 
-    def log_message(self, format: str, *args: object) -> None:
-        pass
-
 
 @contextmanager
 def another_endpoint(tls: ssl.SSLContext | None = None) -> Iterator[type[TokenEndpoint]]:
@@ -75,16 +71,9 @@ def another_endpoint(tls: ssl.SSLContext | None = None) -> Iterator[type[TokenEn
         pass
 
     Endpoint.received = []
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Endpoint)
-    if tls is not None:
-        server.socket = tls.wrap_socket(server.socket, server_side=True)
-    Endpoint.url = f"http{'' if tls is None else 's'}://127.0.0.1:{server.server_port}/token"
-    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})
-    thread.start()
-    yield Endpoint
-    server.shutdown()
-    thread.join()
-    server.server_close()
+    with HttpServer(Endpoint, tls) as server:
+        Endpoint.url = f"{server.url}/token"
+        yield Endpoint
 
 
 def oauth(url: str) -> str:

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 
 from ktui.adapters.client.connections.request_frames import API_VERSIONS
 from ktui.adapters.common.addresses import Address
+from tests.support.network.stream_server import StreamServer
 
 METADATA = 3
 CREATE_TOPICS = 19
@@ -59,29 +60,21 @@ class Stub:
     """The API key on which the node closes the connection instead of responding."""
     sends_bytes: int | None = None
     """How much of each response is sent, except for ApiVersions. The rest never arrives."""
-    _writers: set[asyncio.StreamWriter] = field(default_factory=set)
-    _tasks: set[asyncio.Task[None]] = field(default_factory=set)
-    _server: asyncio.Server | None = None
+    _server: StreamServer | None = None
 
     async def start(self, port: int = 0) -> None:
-        self._server = await asyncio.start_server(self._accept, "127.0.0.1", port, ssl=self.tls)
-        self.address = Address("127.0.0.1", self._server.sockets[0].getsockname()[1])
+        self._server = StreamServer(self._serve, self.tls)
+        await self._server.start(port)
+        self.address = self._server.address
 
     def cut(self) -> None:
         """Close all connections, as a broker does when their sessions expire."""
-        for writer in list(self._writers):
-            writer.transport.abort()
+        self._server.disconnect_clients()
 
     async def stop(self) -> None:
         """Close all connections and stop listening."""
         if self._server is not None:
-            self._server.close()
-        self.cut()
-        for task in list(self._tasks):
-            task.cancel()
-        if self._tasks:
-            await asyncio.wait(self._tasks)
-        await asyncio.sleep(0)
+            await self._server.stop()
 
     async def restart(self) -> None:
         """Listen again on the same port."""
@@ -89,22 +82,14 @@ class Stub:
 
     @property
     def open_connections(self) -> int:
-        return len(self._writers)
+        return len(self._server.writers)
 
     def keys(self) -> list[int]:
         """Return the API keys of the received requests, except ApiVersions."""
         return [request.api_key for request in self.received if request.api_key != API_VERSIONS]
 
-    def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self.connections += 1
-        self._writers.add(writer)
-        task = asyncio.ensure_future(self._serve(reader, writer, self.connections))
-        self._tasks.add(task)
-        task.add_done_callback(self._tasks.discard)
-
-    async def _serve(
-        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, connection: int
-    ) -> None:
+    async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        connection = self.connections = self.connections + 1
         try:
             while True:
                 (size,) = struct.unpack(">i", await reader.readexactly(4))
@@ -122,10 +107,7 @@ class Stub:
                     response = struct.pack(">ii", len(reply) + 4, correlation_id) + reply
                     writer.write(response if api_key == API_VERSIONS else response[: self.sends_bytes])
                     await writer.drain()
-        except OSError, EOFError:
-            pass
         finally:
-            self._writers.discard(writer)
             writer.transport.abort()
 
     def _respond(self, request: ReceivedRequest) -> bytes | None:
@@ -160,31 +142,12 @@ async def tcp_server(
     serve: Callable[[asyncio.StreamReader, asyncio.StreamWriter], object], tls: ssl.SSLContext | None = None
 ) -> AsyncIterator[Address]:
     """Listen on a port, and close each connection when `serve` returns."""
-    tasks: set[asyncio.Task[None]] = set()
 
     async def run(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        try:
-            outcome = serve(reader, writer)
-            if asyncio.iscoroutine(outcome):
-                await outcome
-            await writer.drain()
-        except OSError, EOFError:
-            pass
-        finally:
-            writer.close()
+        outcome = serve(reader, writer)
+        if asyncio.iscoroutine(outcome):
+            await outcome
+        await writer.drain()
 
-    def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        task = asyncio.ensure_future(run(reader, writer))
-        tasks.add(task)
-        task.add_done_callback(tasks.discard)
-
-    server = await asyncio.start_server(accept, "127.0.0.1", 0, ssl=tls)
-    try:
-        yield Address("127.0.0.1", server.sockets[0].getsockname()[1])
-    finally:
-        server.close()
-        for task in list(tasks):
-            task.cancel()
-        if tasks:
-            await asyncio.wait(tasks)
-        await asyncio.sleep(0)
+    async with StreamServer(run, tls) as server:
+        yield server.address

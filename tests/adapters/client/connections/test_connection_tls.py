@@ -104,7 +104,7 @@ async def test_renewed_client_certificate_is_reloaded_from_its_file(
     stub = Stub(tls=server(wants_client=True))
     async with running(stub):
         connection = await ours.open(stub.address, timeout_s=5)
-        (writer,) = stub._writers
+        (writer,) = stub._server.writers
         assert writer.get_extra_info("peercert")["subject"] == ((("commonName", shown),),)
         connection.abort()
 

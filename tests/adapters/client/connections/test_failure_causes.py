@@ -39,12 +39,11 @@ class LimitedStub(Stub):
 
     rejections = 0
 
-    def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if self.connections < self.rejections:
             self.connections += 1
-            writer.close()
         else:
-            super()._accept(reader, writer)
+            await super()._serve(reader, writer)
 
 
 def unused_address() -> Address:

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
 from ktui.adapters.common.errors import ConfigError, NoResponseError, ProtocolError
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from tests.adapters.rates.sample_metrics import STRIMZI
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.network.non_kafka_servers import closed_port
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(QuietHandler):
     """Respond by path. `hold` delays a response."""
 
     hold = threading.Event()
@@ -44,19 +44,13 @@ class Handler(BaseHTTPRequestHandler):
             return
         self.wfile.write(b'{"status": 403}')
 
-    def log_message(self, format: str, *arguments: object) -> None:
-        """Suppress request logging."""
-
 
 @pytest.fixture
 def base_url() -> Iterator[str]:
     Handler.hold.clear()
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-    yield f"http://127.0.0.1:{server.server_address[1]}"
-    Handler.hold.set()
-    server.shutdown()
-    server.server_close()
+    with HttpServer(Handler) as server:
+        yield server.url
+        Handler.hold.set()
 
 
 async def test_broker_counters_are_fetched_from_the_metrics_endpoint(base_url: str) -> None:

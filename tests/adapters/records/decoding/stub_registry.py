@@ -6,11 +6,11 @@ import json
 import re
 import threading
 from dataclasses import dataclass
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from types import TracebackType
-from typing import Any, Final, Self
+from http.server import BaseHTTPRequestHandler
+from typing import Any, Final
 from urllib.parse import parse_qsl, unquote, urlsplit
 
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.patience import PROCESS_PATIENCE_S
 
 
@@ -43,7 +43,7 @@ GENERATIONS: Final = (CONFLUENT_5_4, CONFLUENT_7_3, CONFLUENT_7_5, CONFLUENT_8, 
 _KNOWN: Final = "/schemas/ids/|/subjects|/config|/compatibility/subjects/[^/]+/versions/"
 
 
-class StubRegistry:
+class StubRegistry(HttpServer):
     """A context manager that runs the registry.
 
     `responses` maps paths to responses. An int is a status code, and bytes are sent unchanged. A path with
@@ -69,7 +69,7 @@ class StubRegistry:
         self.pause.set()
         stub = self
 
-        class Handler(BaseHTTPRequestHandler):
+        class Handler(QuietHandler):
             def do_GET(self) -> None:
                 stub._respond(self)
 
@@ -77,27 +77,15 @@ class StubRegistry:
                 stub.sent.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
                 stub._respond(self)
 
-            def log_message(self, *_: Any) -> None:
-                pass
+        super().__init__(Handler)
 
-        self._server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self._thread = threading.Thread(target=self._server.serve_forever, kwargs={"poll_interval": 0.02})
-
-    def __enter__(self) -> Self:
-        self._thread.start()
-        return self
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def stop(self) -> None:
         self.pause.set()
-        self._server.shutdown()
-        self._thread.join()
-        self._server.server_close()
+        super().stop()
 
     @property
     def url(self) -> str:
-        return f"http://127.0.0.1:{self._server.server_port}{self.generation.base}"
+        return f"{super().url}{self.generation.base}"
 
     def add(self, number: object, schema: object, kind: str = "AVRO", references: object = ()) -> None:
         """Add a schema. `number` is its ID, or its GUID as text."""

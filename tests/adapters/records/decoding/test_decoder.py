@@ -228,7 +228,7 @@ async def test_schema_lookup_gives_up_on_circular_references_after_100_reference
 async def test_record_is_shown_with_a_notice_if_the_registry_does_not_respond(stub: StubRegistry) -> None:
     gone = StubRegistry()
     reader = Reader(gone)
-    gone._server.server_close()
+    gone.stop()
     assert (await reader.read(framed(1, b"x"))).note.startswith("no response from the registry")
     stub.pause.clear()
     slow = Reader(stub, timeout_s=0.05)

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import gc
 import hashlib
-import http.server
 import multiprocessing
 import sys
-import threading
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -22,6 +20,7 @@ from ktui.adapters.sandbox.locked_jars import LockedJar, release_name
 from ktui.adapters.sandbox.locked_jars import locked_jars as jars_of
 from ktui.adapters.sandbox.metrics_agents import AGENT_RELEASES
 from ktui.adapters.sandbox.releases import VERSIONS
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.patience import PROCESS_PATIENCE_S
 
 pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
@@ -58,7 +57,7 @@ class Repository:
 def repository() -> Iterator[Repository]:
     found = Repository()
 
-    class Handler(http.server.BaseHTTPRequestHandler):
+    class Handler(QuietHandler):
         def do_GET(self) -> None:
             found.requests.append(self.path)
             content = found.content.get(self.path.split("/")[-3]) if self.path.endswith(".jar") else None
@@ -67,17 +66,9 @@ def repository() -> Iterator[Repository]:
             self.end_headers()
             self.wfile.write(content or b"")
 
-        def log_message(self, *_: object) -> None:
-            return
-
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    thread = threading.Thread(target=server.serve_forever, args=(0.01,))
-    thread.start()
-    found.url = f"http://127.0.0.1:{server.server_port}"
-    yield found
-    server.shutdown()
-    thread.join()
-    server.server_close()
+    with HttpServer(Handler) as server:
+        found.url = server.url
+        yield found
 
 
 @pytest.fixture

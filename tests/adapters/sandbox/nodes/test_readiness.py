@@ -5,32 +5,27 @@ from __future__ import annotations
 import contextlib
 import socket
 import struct
-import threading
 from collections.abc import Iterator
 from unittest.mock import patch
 
 import pytest
 
 from ktui.adapters.sandbox.nodes.readiness import brokers_known_to, is_listening, is_zookeeper_ready
+from tests.support.network.non_kafka_servers import LocalServer
 from tests.support.patience import PATIENCE_S
 
 
 @contextlib.contextmanager
 def server(response: bytes, *, reads: int = 64) -> Iterator[int]:
-    """Respond to one connection with these bytes."""
-    with socket.create_server(("127.0.0.1", 0)) as listener:
+    """Respond to each connection with these bytes."""
 
-        def respond_once() -> None:
-            connection, _ = listener.accept()
-            with connection:
-                connection.recv(reads)
-                connection.sendall(response)
+    def respond(connection: socket.socket) -> None:
+        with connection:
+            connection.recv(reads)
+            connection.sendall(response)
 
-        thread = threading.Thread(target=respond_once)
-        thread.start()
-        with patch("ktui.adapters.sandbox.nodes.readiness._TIMEOUT_S", PATIENCE_S):
-            yield listener.getsockname()[1]
-        thread.join()
+    with LocalServer(respond) as stub, patch("ktui.adapters.sandbox.nodes.readiness._TIMEOUT_S", PATIENCE_S):
+        yield stub.port
 
 
 def text(value: str | None) -> bytes:

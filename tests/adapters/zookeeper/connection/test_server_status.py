@@ -4,10 +4,10 @@ import asyncio
 
 import pytest
 
-from ktui.adapters.common.addresses import Address
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.server_status import read_server_statuses
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
+from tests.support.network.stream_server import StreamServer
 
 
 @pytest.mark.parametrize(
@@ -26,10 +26,9 @@ async def test_zookeeper_server_status_is_parsed_from_the_response_to_the_srvr_c
     async def respond(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if await reader.readexactly(4) == b"srvr":
             writer.write(response)
-        writer.close()
 
-    async with await asyncio.start_server(respond, "127.0.0.1", 0) as server:
-        ensemble = Ensemble((Address(*server.sockets[0].getsockname()),))
+    async with StreamServer(respond) as server:
+        ensemble = Ensemble((server.address,))
         (running,) = await read_server_statuses(ensemble, ZkConfig())
     (stopped,) = await read_server_statuses(ensemble, ZkConfig())
     assert running.is_serving is is_serving

@@ -22,6 +22,7 @@ from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
 from tests.support.network.non_kafka_servers import closed_port
+from tests.support.network.stream_server import StreamServer
 from tests.support.patience import PATIENCE_S
 
 Opened = Callable[..., KazooSession]
@@ -322,10 +323,9 @@ async def test_error_says_the_server_is_not_zookeeper_if_it_disconnects_without_
     async def close(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.close()
 
-    async with await asyncio.start_server(close, "127.0.0.1", 0) as other:
-        address = Address("127.0.0.1", other.sockets[0].getsockname()[1])
+    async with StreamServer(close) as other:
         with pytest.raises(ConnectError, match="closed without a response: the server is not ZooKeeper"):
-            await look_up_cluster(Ensemble((address,)), timeout_s=20)
+            await look_up_cluster(Ensemble((other.address,)), timeout_s=20)
 
 
 async def test_brokers_are_discovered_if_only_one_of_two_zookeeper_servers_is_reachable(
