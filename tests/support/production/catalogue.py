@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum, auto
 from typing import Final
 
@@ -16,6 +16,26 @@ class Keys(Enum):
     """A record with one long, in Confluent's wire format."""
 
 
+class Values(Enum):
+    ROW = auto()
+    """One line of JSON, of about 100 bytes."""
+    CLOUD_EVENT = auto()
+    """An order event with headers and non-ASCII text. The status of each key changes with every record."""
+    MULTI_LINE = auto()
+    """Indented JSON, or a stack trace."""
+    MIXED_SIZE = auto()
+    """Mostly small, but sometimes 60 kB. Only for a compacted topic, which keeps the disk usage bounded."""
+
+
+class Variant(Enum):
+    ORDINARY = auto()
+    """One group is stuck on a poison record, and another falls further and further behind."""
+    HEALTHY = auto()
+    """The same traffic, but every running consumer keeps up, so any warning is a false alarm."""
+    IDLE = auto()
+    """Healthy, with only the first records. The scheduled job runs once."""
+
+
 class Behaviour(Enum):
     LIVE = auto()
     SLOW = auto()
@@ -23,6 +43,8 @@ class Behaviour(Enum):
     SCHEDULED = auto()
     """Catches up once in `SCHEDULE_S`, and has no members in between."""
     ABANDONED = auto()
+    STUCK = auto()
+    """Stops at a record that is not JSON, but stays in the group and commits on its other partitions."""
 
 
 @dataclass(frozen=True)
@@ -38,6 +60,9 @@ class TopicSpec:
     hot_share: float = 0.0
     """The share of the records that have `HOT_ID` as their key, and therefore go to one partition."""
     is_compacted: bool = False
+    values: Values = Values.ROW
+    is_batched: bool = True
+    """If false, its producer sends one record per batch."""
 
 
 @dataclass(frozen=True)
@@ -57,7 +82,9 @@ SCHEDULE_S: Final = 120.0
 _FRAUD: Final = "fraud-detection-stream-prod"
 
 CLICKS: Final = TopicSpec("web_clickstream_events_raw", 6, 500)
-ORDERS: Final = TopicSpec("prod.commerce.orders.order-created.v1", 12, 24)
+ORDERS: Final = TopicSpec(
+    "prod.commerce.orders.order-created.v1", 12, 24, values=Values.CLOUD_EVENT, is_batched=False
+)
 TELEMETRY: Final = TopicSpec("prod.logistics.fleet.vehicle-telemetry.v2", 6, 60, Keys.NUMBER, hot_share=0.6)
 PUSH: Final = TopicSpec("mobile_push_notification_requests", 2, 10, burst_every_s=12)
 PAYMENTS: Final = TopicSpec(
@@ -65,7 +92,14 @@ PAYMENTS: Final = TopicSpec(
 )
 CUSTOMERS: Final = TopicSpec("dbz.postgres-prod-eu-west-1.public.customers", 3, 2, Keys.JSON)
 REPARTITION: Final = TopicSpec(f"{_FRAUD}-KSTREAM-AGGREGATE-STATE-STORE-0000000003-repartition", 3, 5)
-AUDIT: Final = TopicSpec("prod.security.audit.admin-actions.v1", 1, 0.1)
+AUDIT: Final = TopicSpec("prod.security.audit.admin-actions.v1", 1, 0.1, values=Values.MULTI_LINE)
+AGGREGATES: Final = TopicSpec(
+    f"{_FRAUD}-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog",
+    3,
+    1,
+    is_compacted=True,
+    values=Values.MIXED_SIZE,
+)
 LEGACY: Final = TopicSpec("legacy_order_export")
 
 TOPICS: Final = (
@@ -78,7 +112,7 @@ TOPICS: Final = (
     REPARTITION,
     AUDIT,
     LEGACY,
-    TopicSpec(f"{_FRAUD}-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog", 3, 1, is_compacted=True),
+    AGGREGATES,
     TopicSpec(f"{_FRAUD}-KSTREAM-REDUCE-STATE-STORE-0000000011-changelog", 3, is_compacted=True),
     TopicSpec(f"{_FRAUD}-KSTREAM-JOINTHIS-0000000017-store-changelog", 3),
     TopicSpec(f"{_FRAUD}-KSTREAM-JOINOTHER-0000000018-store-changelog", 3),
@@ -126,3 +160,14 @@ GROUPS: Final = (
     GroupSpec("analytics-backfill-6b1f4e0a-93d2-4c85-a7e6-d40c52f9183b", CLICKS, Behaviour.ABANDONED),
     GroupSpec("legacy-order-exporter", LEGACY, Behaviour.ABANDONED),
 )
+"""The groups that exist in every variant."""
+STUCK_GROUP: Final = GroupSpec("order-invoicing-service", ORDERS, Behaviour.STUCK)
+
+
+def groups_of(variant: Variant) -> tuple[GroupSpec, ...]:
+    if variant is Variant.ORDINARY:
+        return (*GROUPS, STUCK_GROUP)
+    return tuple(
+        replace(group, behaviour=Behaviour.LIVE) if group.behaviour is Behaviour.SLOW else group
+        for group in GROUPS
+    )

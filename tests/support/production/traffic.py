@@ -1,9 +1,8 @@
-"""The seeded records of the catalogue's topics, and their arrival times. Nothing here needs a server."""
+"""The seeded arrival times, keys and partitions of the catalogue's records. Nothing here needs a server."""
 
 from __future__ import annotations
 
 import io
-import json
 from collections.abc import Iterator
 from functools import cache
 from itertools import count
@@ -62,14 +61,6 @@ def key_of(keys: Keys, entity: int) -> bytes:
             body = io.BytesIO()
             fastavro.schemaless_writer(body, _AVRO_KEY, {"id": entity})
             return _AVRO_HEADER + body.getvalue()
-
-
-@cache
-def value_of(keys: Keys, entity: int) -> bytes:
-    """Return a JSON value. The topics with JSON keys are Debezium's, so they get its envelope."""
-    row = {"id": entity, "status": "CONFIRMED", "amount": entity * 37 % 9_000 / 100, "region": "eu-west-1"}
-    value = {"before": None, "after": row, "op": "u"} if keys is Keys.JSON else row
-    return json.dumps(value, separators=(",", ":")).encode()
 
 
 @cache

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import heapq
+import json
 import threading
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import FIRST_EXCEPTION, Future, ThreadPoolExecutor, wait
 from contextlib import closing, suppress
 from itertools import repeat
@@ -25,36 +26,42 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import TIMEOUT_S, Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.production.catalogue import (
-    GROUPS,
     IDS,
     SCHEDULE_S,
     SLOW_SHARE,
+    STUCK_GROUP,
     TOPICS,
     Behaviour,
     GroupSpec,
     TopicSpec,
+    Variant,
+    groups_of,
 )
-from tests.support.production.traffic import arrivals, key_of, partition_of, value_of
+from tests.support.production.contents import Contents, Record
+from tests.support.production.traffic import arrivals
 
 _STEP_S: Final = 0.2
 """How often the producers send. The brokers' load depends on the number of requests, and hardly on their size."""
 _POLL_S: Final = 1.0
 _MAX_POLL_RECORDS: Final = 1_000
 _SCHEDULED_RUN_S: Final = 15.0
-
-_Record = tuple[TopicSpec, int]
-"""A topic and an entity."""
+_POISON_AGE_S: Final = 600.0
+"""Old enough for the group to count as stuck from the start, before its commit interval is known."""
 
 
 class Workload:
     """A context in which the clients run, for at most `seconds`. Leaving it raises the error of a client that failed.
 
-    Every topic starts with one record per key. It takes a sandbox, not an address, so it can reach no other cluster.
-    If it `is_idle`, no more records follow, and the scheduled job runs only once.
+    Every topic starts with one record per key, in ordinary batches. It takes a sandbox, not an address, so it can
+    reach no other cluster.
     """
 
-    def __init__(self, sandbox: Sandbox, seconds: float, seed: int = 0, *, is_idle: bool = False) -> None:
-        self._is_idle = is_idle
+    def __init__(
+        self, sandbox: Sandbox, seconds: float, seed: int = 0, *, variant: Variant = Variant.ORDINARY
+    ) -> None:
+        self._is_idle = variant is Variant.IDLE
+        self._groups = groups_of(variant)
+        self._contents = {topic: Contents(topic, seed) for topic in TOPICS}
         self._servers = sandbox.bootstrap_servers
         self._replicas = min(3, sandbox.status().broker_count)
         self._seconds = seconds
@@ -66,13 +73,20 @@ class Workload:
     def __enter__(self) -> Self:
         self._create_topics()
         producer = Producer(self._settings({"enable.idempotence": True}))
-        _send(producer, [(topic, entity) for topic in TOPICS for entity in IDS])
+        _send(producer, self._first_records())
         assert not producer.flush(SERVER_PATIENCE_S), "the first records were not delivered"
         self._started_at = time.monotonic()
         start = self._threads.submit
         if not self._is_idle:
-            self._clients = [start(self._produce, producer), start(self._produce_transactions)]
-        self._clients += [start(self._run_member, group) for group in GROUPS for _ in range(group.members)]
+            unbatched = Producer(self._settings({"enable.idempotence": True, "batch.num.messages": 1}))
+            plain = [topic for topic in TOPICS if not topic.is_transactional]
+            self._clients = [
+                start(self._produce, producer, [topic for topic in plain if topic.is_batched]),
+                start(self._produce, unbatched, [topic for topic in plain if not topic.is_batched]),
+                start(self._produce_transactions, [topic for topic in TOPICS if topic.is_transactional]),
+            ]
+        for group in self._groups:
+            self._clients += [start(self._run_member, group) for _ in range(group.members)]
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -104,7 +118,7 @@ class Workload:
 
         def are_done() -> bool:
             with suppress(KafkaException):  # A coordinator may be moving.
-                return all(map(is_done, GROUPS))
+                return all(map(is_done, self._groups))
             return False
 
         wait_until(are_done, SERVER_PATIENCE_S, "the groups have consumed everything")
@@ -130,6 +144,13 @@ class Workload:
             config["cleanup.policy"] = "compact"
         return NewTopic(topic.name, topic.partitions, self._replicas, config=config)
 
+    def _first_records(self) -> Iterator[Record]:
+        now = time.time()
+        if STUCK_GROUP in self._groups:
+            yield from self._contents[STUCK_GROUP.topic].poisoned(now - _POISON_AGE_S)
+        for contents in self._contents.values():
+            yield from (contents.record(entity, now) for entity in IDS)
+
     def _steps(self, period_s: float) -> Iterator[float]:
         """Yield the time since the start, now and at every multiple of `period_s`, until the workload ends."""
         while not self._stopped.is_set() and (at_s := time.monotonic() - self._started_at) < self._seconds:
@@ -137,28 +158,27 @@ class Workload:
             at_s = time.monotonic() - self._started_at
             self._stopped.wait(min(-at_s % period_s, self._seconds - at_s))
 
-    def _batches(self, *, is_transactional: bool) -> Iterator[list[_Record]]:
+    def _batches(self, topics: Sequence[TopicSpec]) -> Iterator[list[Record]]:
         """Yield the records of one producer as they become due."""
-        topics = [topic for topic in TOPICS if topic.is_transactional == is_transactional]
         streams = (zip(arrivals(topic, self._seed), repeat(topic)) for topic in topics)
         pending = heapq.merge(*streams, key=lambda pair: pair[0].at_s)
         arrival, topic = next(pending)
         for at_s in self._steps(_STEP_S):
             batch = []
             while arrival.at_s <= at_s:
-                batch.append((topic, arrival.entity))
+                batch.append(self._contents[topic].record(arrival.entity, time.time()))
                 arrival, topic = next(pending)
             if batch:
                 yield batch
 
-    def _produce(self, producer: Producer) -> None:
-        for batch in self._batches(is_transactional=False):
+    def _produce(self, producer: Producer, topics: Sequence[TopicSpec]) -> None:
+        for batch in self._batches(topics):
             _send(producer, batch)
         producer.flush(TIMEOUT_S)
 
-    def _produce_transactions(self) -> None:
+    def _produce_transactions(self, topics: Sequence[TopicSpec]) -> None:
         producer = None
-        for batch in self._batches(is_transactional=True):
+        for batch in self._batches(topics):
             try:
                 if producer is None:
                     producer = Producer(self._settings({"transactional.id": "payments-gateway-0"}))
@@ -180,12 +200,15 @@ class Workload:
                     self._consume(group, _MAX_POLL_RECORDS, at_s + _SCHEDULED_RUN_S)
             case Behaviour.ABANDONED:
                 self._commit_once(group)
+            case Behaviour.STUCK:
+                self._consume_until_poisoned(group)
 
     def _consumer(self, group: GroupSpec) -> closing[Consumer]:
         own = {
             "group.id": group.name,
             "client.id": f"consumer-{group.name}",
             "auto.offset.reset": "earliest",
+            "enable.auto.offset.store": group.behaviour is not Behaviour.STUCK,
             "fetch.min.bytes": 100_000,
             "fetch.wait.max.ms": 1_000,
         }
@@ -199,6 +222,23 @@ class Workload:
                     return
                 consumer.consume(records_per_poll, timeout=0)
 
+    def _consume_until_poisoned(self, group: GroupSpec) -> None:
+        blocked: set[int] = set()
+        with self._consumer(group) as consumer:
+            consumer.subscribe([group.topic.name])
+            for _ in self._steps(_POLL_S):
+                for record in consumer.consume(_MAX_POLL_RECORDS, timeout=0):
+                    if record.error() or record.partition() in blocked:
+                        continue
+                    with suppress(KafkaException):  # A rebalance may have revoked the partition.
+                        try:
+                            json.loads(record.value())
+                        except ValueError:
+                            blocked.add(record.partition())
+                            consumer.pause([TopicPartition(group.topic.name, record.partition())])
+                        else:
+                            consumer.store_offsets(record)
+
     def _commit_once(self, group: GroupSpec) -> None:
         offsets = [TopicPartition(group.topic.name, index, 1) for index in range(group.topic.partitions)]
         with self._consumer(group) as consumer:
@@ -208,10 +248,15 @@ class Workload:
                     return
 
 
-def _send(producer: Producer, records: Sequence[_Record]) -> None:
-    for topic, entity in records:
-        key = key_of(topic.keys, entity)
-        value = value_of(topic.keys, entity)
+def _send(producer: Producer, records: Iterable[Record]) -> None:
+    for each in records:
         with suppress(BufferError):  # A long outage fills the queue.
-            producer.produce(topic.name, value, key, partition_of(topic, entity))
+            producer.produce(
+                each.topic,
+                each.value,
+                each.key,
+                each.partition,
+                timestamp=each.timestamp_ms,
+                headers=each.headers,
+            )
     producer.poll(0)
