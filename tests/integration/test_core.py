@@ -10,6 +10,8 @@ import re
 import sys
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from threading import Event
 from uuid import uuid4
 
 import pytest
@@ -25,7 +27,10 @@ from tests.support.production.witness import Witness
 from tests.support.production.workload import Workload
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.both_kinds]
+pytestmark = [pytest.mark.integration, pytest.mark.core, pytest.mark.both_kinds]
+
+CHANGES = {"refunds": ("stop", 60, 0), "scans": ("drop", 90, 30), "checkins": ("surge", 30, 90)}
+"""The label of each topic whose traffic changes, and its messages per second before and after."""
 
 
 def test_brokers_are_listed_and_the_controller_is_marked(console: Terminal, witness: Witness) -> None:
@@ -106,41 +111,16 @@ def test_topic_is_created_and_deleted_by_keyboard(console: Terminal, witness: Wi
     assert others <= witness.metadata().topics
 
 
-def test_new_console_shows_whose_traffic_changed_before_it_opened(production: Sandbox) -> None:
-    changes = {"refunds": ("stop", 60, 0), "scans": ("drop", 90, 30), "checkins": ("surge", 30, 90)}
-    for name in changes:
-        Librdkafka(production.bootstrap_servers).create(name, 1, 1)
-    producer = Producer({"bootstrap.servers": production.bootstrap_servers, "batch.num.messages": 100})
-    changed_at = int(time.time()) - 300
-    written_until = changed_at - 660
-
-    def catch_up() -> None:
-        nonlocal written_until
-        while written_until < time.time():
-            for name, (_, before, after) in changes.items():
-                for _ in range(before if written_until < changed_at else after):
-                    producer.produce(name, b"x", timestamp=1000 * written_until)
-            written_until += 1
-            if not written_until % 100:
-                producer.flush(SERVER_PATIENCE_S)
-        producer.flush(SERVER_PATIENCE_S)
-
+def test_new_console_shows_whose_traffic_changed_before_it_opened(
+    new_console: Terminal, changed_at: int
+) -> None:
     def are_marked() -> bool:
-        catch_up()
-        rows = find(console, r"^▌? +(refunds|scans|checkins) +(stop|drop|surge)[a-z]* (\d+)m .*[▁-█]{8}")
+        rows = find(new_console, r"^▌? +(refunds|scans|checkins) +(stop|drop|surge)[a-z]* (\d+)m .*[▁-█]{8}")
         minutes = pytest.approx((time.time() - changed_at) / 60 - 0.5, abs=1)  # Ages are rounded down.
         shown = {name: (kind, int(age)) for name, kind, age in rows}
-        return shown == {name: (kind, minutes) for name, (kind, _, _) in changes.items()}
+        return shown == {name: (kind, minutes) for name, (kind, _, _) in CHANGES.items()}
 
-    catch_up()
-    # The brokers share their cores with other tests, which would use up the budget. `test_history.py` checks that.
-    program = (
-        "from ktui.adapters.rates.past import pacing; from ktui.tui.cli import main;"
-        f"pacing._AUTOMATIC_BUDGET_S = pacing._SLOW_FROM_S = {SERVER_PATIENCE_S}; main()"
-    )
-    command = [sys.executable, "-c", program, *connection_options(production), "--screen", "topics"]
-    with Terminal(command, columns=80, rows=24) as console:
-        eventually(console, are_marked)
+    eventually(new_console, are_marked)
 
 
 def enter(console: Terminal, bar: str, text: str) -> None:
@@ -177,8 +157,54 @@ def witness(production: Sandbox) -> Witness:
 
 
 @pytest.fixture(scope="module")
-def consoles(production: Sandbox) -> Iterator[dict[str, Terminal]]:
-    """Open both terminals at once, so that their sparklines fill at the same time."""
+def changed_at(production: Sandbox) -> Iterator[int]:
+    """Write the history of `CHANGES`, keep their traffic going, and provide the time of the change."""
+    for name in CHANGES:
+        Librdkafka(production.bootstrap_servers).create(name, 1, 1)
+    producer = Producer({"bootstrap.servers": production.bootstrap_servers, "batch.num.messages": 100})
+    changed_at = int(time.time()) - 300
+    written_until = changed_at - 660
+    is_over = Event()
+
+    def catch_up() -> None:
+        nonlocal written_until
+        while written_until < time.time():
+            for name, (_, before, after) in CHANGES.items():
+                for _ in range(before if written_until < changed_at else after):
+                    producer.produce(name, b"x", timestamp=1000 * written_until)
+            written_until += 1
+            if not written_until % 100:
+                producer.flush(SERVER_PATIENCE_S)
+        producer.flush(SERVER_PATIENCE_S)
+
+    def keep_up() -> None:
+        while not is_over.wait(0.1):
+            catch_up()
+
+    catch_up()
+    with ThreadPoolExecutor(1) as threads:
+        producing = threads.submit(keep_up)
+        yield changed_at
+        is_over.set()
+        producing.result()
+
+
+@pytest.fixture(scope="module")
+def new_console(production: Sandbox, changed_at: int) -> Iterator[Terminal]:
+    """Open Topics after the traffic has changed."""
+    # The brokers share their cores with other tests, which would use up the budget. `test_history.py` checks that.
+    program = (
+        "from ktui.adapters.rates.past import pacing; from ktui.tui.cli import main;"
+        f"pacing._AUTOMATIC_BUDGET_S = pacing._SLOW_FROM_S = {SERVER_PATIENCE_S}; main()"
+    )
+    command = [sys.executable, "-c", program, *connection_options(production), "--screen", "topics"]
+    with Terminal(command, columns=80, rows=24) as console:
+        yield console
+
+
+@pytest.fixture(scope="module")
+def consoles(production: Sandbox, new_console: Terminal) -> Iterator[dict[str, Terminal]]:
+    """Open all terminals at once, so that the sparklines fill and `new_console` backfills during the other tests."""
     command = ktui(*connection_options(production))
     with Terminal(command, columns=80, rows=24) as small, Terminal(command, columns=160, rows=45) as large:
         yield {"80x24": small, "160x45": large}
