@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import json
 import socket
-import struct
 import time
 from collections import Counter
 from collections.abc import Callable, Coroutine, Mapping
@@ -21,7 +20,6 @@ from typing import Any, Final, NamedTuple
 from uuid import UUID
 
 import pytest
-from kio.serial import entity_reader
 
 from ktui.adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder
 from ktui.adapters.client.connections import socket_opener
@@ -30,8 +28,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.dial import DialProgress
 from ktui.adapters.client.connections.resolve import ResolvedAddresses
 from ktui.adapters.common.addresses import Address
-from tests.adapters.client.connections.scripted_link import response
-from tests.support.kio_schemas import load_request_schema
+from tests.support.clusters.simulated.encoding import decode_frame, encode_frame
 from tests.support.virtual_time import run_virtual
 
 Values = Mapping[str, Any]
@@ -129,16 +126,14 @@ class DistantCluster:
             writer.transport.abort()
 
     def _respond(self, broker: int, frame: bytes) -> bytes:
-        key, version, _, name_bytes = struct.unpack_from(">hhih", frame)
-        schema = load_request_schema(key, version)
-        request, _ = entity_reader(schema)(frame, 10 + name_bytes + schema.__flexible__)
+        sent, request = decode_frame(frame)
+        key = sent.api_key
         own: Mapping[int, Handler] = {
             ApiKey.METADATA: self._metadata,
             ApiKey.CREATE_TOPICS: self._create_topics,
         }
         values = {**{**own, **_HANDLERS}[key](request, broker), **self.overrides.get((broker, key), {})}
-        tags = b"\0" * (schema.__flexible__ and key != ApiKey.API_VERSIONS)
-        return frame[4:8] + tags + response(key, version, {"cluster_id": self.cluster_ids[broker], **values})
+        return encode_frame(frame, sent, {"cluster_id": self.cluster_ids[broker], **values})
 
     def _metadata(self, request: Any, broker: int) -> Values:
         names = self.topics if request.topics is None else [topic.name for topic in request.topics]

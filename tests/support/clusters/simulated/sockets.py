@@ -4,23 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import socket
-import struct
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from typing import Any, Final, Self
 from unittest.mock import patch
 
-from kio.serial import entity_reader
-
 from ktui.adapters.client.connections import socket_opener
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.common.errors import ConnectionLostError
-from tests.support.clusters.simulated.encoding import encode_response
+from tests.support.clusters.simulated.encoding import decode_frame, encode_frame
 from tests.support.clusters.simulated.faults import Faults
 from tests.support.clusters.simulated.state import CONTROLLER_PORTS, address_of
-from tests.support.kio_schemas import load_request_schema
 
 ALIAS: Final = 100
 """A broker advertises its ID as its port, and also listens on that port plus this number."""
@@ -77,9 +72,5 @@ class Sockets(Faults):
             writer.transport.abort()
 
     async def _reply(self, broker: int, frame: bytes) -> bytes:
-        key, version, _, name_bytes = struct.unpack_from(">hhih", frame)
-        schema = load_request_schema(key, version)
-        request, _ = entity_reader(schema)(frame, 10 + name_bytes + schema.__flexible__)
-        values = await self.respond(broker, key, request, timeout_s=60)
-        tags = b"\0" * (schema.__flexible__ and key != ApiKey.API_VERSIONS)
-        return frame[4:8] + tags + encode_response(key, version, values)
+        sent, request = decode_frame(frame)
+        return encode_frame(frame, sent, await self.respond(broker, sent.api_key, request, timeout_s=60))
