@@ -61,7 +61,7 @@ _ID: Final = uuid.UUID(int=7)
 class Foreign(StubLink):
     """A context manager that serves each connection in a separate thread.
 
-    `refusals` maps optional requests to an error code or `MISSING`. Other optional requests get an empty response.
+    `refusals` maps optional requests to an error code or `MISSING`. Most other optional requests get an empty response.
     Every response reports `throttle_ms` and is delayed by it.
     """
 
@@ -190,6 +190,17 @@ def _describe_cluster(server: Foreign, request: Any) -> dict[str, Any]:
     }
 
 
+def _describe_quorum(server: Foreign, request: Any) -> dict[str, Any]:
+    """Report the brokers as the voters. After an empty response, each snapshot would wait seconds for a leader."""
+    now_ms = round(1000 * time.time())
+    voters = [
+        {"replica_id": node, "last_fetch_timestamp": now_ms, "last_caught_up_timestamp": now_ms}
+        for node in BROKERS
+    ]
+    partition = {"leader_id": 2, "leader_epoch": 1, "current_voters": voters}
+    return {"topics": [{"topic_name": "__cluster_metadata", "partitions": [partition]}]}
+
+
 def _list_offsets(server: Foreign, request: Any) -> dict[str, Any]:
     return {
         "topics": [
@@ -236,6 +247,7 @@ _ANSWERS: Final[Mapping[int, Callable[[Foreign, Any], dict[str, Any]]]] = {
     ApiKey.LIST_GROUPS: _nothing,
     **dict.fromkeys(OPTIONAL, _nothing),
     ApiKey.DESCRIBE_LOG_DIRS: _describe_log_dirs,
+    ApiKey.DESCRIBE_QUORUM: _describe_quorum,
 }
 
 
