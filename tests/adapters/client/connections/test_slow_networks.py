@@ -25,6 +25,12 @@ from tests.support.network.slow_link import SlowLink
 from tests.support.patience import PATIENCE_S
 
 
+@pytest.fixture
+def closing_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Close the pool without waiting for a response that the stub never sends."""
+    monkeypatch.setattr("ktui.adapters.client.connections.blocking.guard.DRAIN_S", 0)
+
+
 async def read(pool: BrokerPool, lane: Lane = Lane.READ, timeout_s: float = SHORT_S) -> bytes:
     return await send_raw_request(pool.link(1, lane, timeout_s=timeout_s))
 
@@ -192,6 +198,7 @@ async def test_concurrent_reads_to_a_distant_broker_are_pipelined_in_one_round_t
         assert (link.round_trips(), link.counts()) == (4, {"TCP": 1, "ApiVersions": 1, "Metadata": 6})
 
 
+@pytest.mark.usefixtures("closing_at_once")
 async def test_zookeeper_backed_requests_are_not_pipelined_behind_a_hung_one_on_a_shared_connection() -> None:
     stub = Stub({METADATA: metadata_response(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.DESCRIBE_CONFIGS: (1, 4)}
@@ -210,6 +217,7 @@ async def test_zookeeper_backed_requests_are_not_pipelined_behind_a_hung_one_on_
     assert (response, stub.keys().count(ApiKey.DESCRIBE_CONFIGS)) == (stub.responses[METADATA], 1)
 
 
+@pytest.mark.usefixtures("closing_at_once")
 async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_shared_connection() -> None:
     stub = Stub({METADATA: metadata_response(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}
@@ -224,6 +232,7 @@ async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_sha
         blocked.cancel()
 
 
+@pytest.mark.usefixtures("closing_at_once")
 async def test_cancelling_a_zookeeper_backed_request_does_not_close_its_connection() -> None:
     stub = Stub({METADATA: metadata_response(4, [], brokers=[(1, "one", 9092, None)])})
     stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}

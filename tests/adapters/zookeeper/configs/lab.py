@@ -108,6 +108,7 @@ def inject(fault, lab, monkeypatch):
         case "hung":
             lab.zookeeper.is_silent = True
             monkeypatch.setattr(attempts, "CONNECT_TIMEOUT_S", 0.2)
+            monkeypatch.setattr(srvr, "_TLS_REACTION_S", 0.01)
         case "no quorum":
             monkeypatch.setattr(
                 lab.zookeeper, "_srvr", lambda: b"This instance is not currently serving requests"

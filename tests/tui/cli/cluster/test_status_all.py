@@ -17,7 +17,7 @@ from ktui.tui.cli.root import command_line
 from tests.support.clusters.compatible import mock_cluster
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.network.non_kafka_servers import black_hole, closed_port
-from tests.support.patience import PROCESS_PATIENCE_S, patient
+from tests.support.patience import PROCESS_PATIENCE_S, SHORT_TIMEOUT_S
 from tests.support.programs.terminal import ktui
 from tests.tui.cli.cluster.status_runner import status
 from tests.tui.clusters.known_clusters import TYPED_PASSWORD, profile
@@ -64,7 +64,7 @@ def test_time_spent_waiting_to_be_checked_does_not_count_toward_a_clusters_timeo
     """With 48 files, the clusters are checked one at a time."""
     with black_hole() as silent, Foreign(NOTHING_OPTIONAL) as server:
         config = profile("first", silent.address) + profile("second", str(server.address))
-        _, clusters = limited_status(tmp_path, config, (48, 48), timeout_s=patient(2))
+        _, clusters = limited_status(tmp_path, config, (48, 48), timeout_s=SHORT_TIMEOUT_S)
     assert {one["profile"]: one["error"] is None for one in clusters} == {"first": False, "second": True}
 
 
