@@ -11,6 +11,7 @@ import struct
 import tracemalloc
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, Final, NamedTuple
@@ -59,7 +60,13 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Earliest, LastRecords
 from tests.adapters.records.reading.start_offsets import look_up_starts
 from tests.support.clients.dead_letters import connect_headers
-from tests.support.clusters.simulated.partition import NOW_MS, PRODUCER_ID, ZSTD, SimulatedPartition
+from tests.support.clusters.simulated.partition import (
+    NOW_MS,
+    PRODUCER_ID,
+    ZSTD,
+    SimulatedPartition,
+    StoredBatch,
+)
 from tests.support.clusters.simulated.presets import BROKERS, TwoBrokerCluster
 from tests.support.clusters.simulated.segments import SegmentCluster
 from tests.support.records import record
@@ -268,6 +275,15 @@ NOTHING_STABLE: Final = {"newest", "key_sampling", "last_records"}
 every_reader = pytest.mark.parametrize("name", READERS)
 
 
+@cache
+def padding_batches(records: int) -> tuple[StoredBatch, ...]:
+    """Return compressed batches of large records, from offset 1."""
+    log = SimulatedPartition(log_start=1)
+    for _ in range(records // 100):
+        log.append([(None, bytes(20_000))] * 100, codec=ZSTD)
+    return tuple(log.batches)
+
+
 def cluster_with_record(*, behind_open_transaction: bool = False, padding: int = 0) -> Wanted:
     """Write the wanted record in a committed transaction, followed by this many compressible records."""
     cluster = TwoBrokerCluster()
@@ -278,8 +294,7 @@ def cluster_with_record(*, behind_open_transaction: bool = False, padding: int =
             log.append([first], producer_id=PRODUCER_ID)
         elif padding:
             log.append([first], producer_id=PRODUCER_ID, codec=ZSTD)
-            for _ in range(padding // 100):
-                log.append([(None, bytes(20_000))] * 100, codec=ZSTD)
+            log.batches += padding_batches(padding)
         else:
             log.begin_transaction(*first)
             log.end_transaction(commit=True)

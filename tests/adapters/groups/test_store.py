@@ -265,10 +265,13 @@ def test_offset_cache_stays_bounded_while_topics_are_created_and_deleted() -> No
     assert {len(table) for table in (book._reports, book._series, book._series["g"])} == {1}
 
 
-def test_group_store_keeps_no_state_for_removed_groups_and_coordinators() -> None:
+def test_group_store_keeps_no_state_for_removed_groups_and_coordinators(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(book_module, "_MAX_ORPHAN_RANGES", 50)
     book = GroupStore()
     now = time.monotonic()
-    for number in range(3_000):
+    for number in range(150):
         name = f"g-{number}"
         broker = number // 10
         take_list(book, broker, (listed(name, broker),), [broker], now + 10 * number)
@@ -276,7 +279,7 @@ def test_group_store_keeps_no_state_for_removed_groups_and_coordinators() -> Non
         store_end_offsets(book, name, {("t", number): (5, float(number))})
     tables = [book.view.by_name, book.view.details, book._reports, book._series, *vars(book._lists).values()]
     assert max(len(table) for table in tables if isinstance(table, Mapping)) <= 2
-    assert book._ranges.count <= 1_100
+    assert book._ranges.count <= 55
 
 
 def test_group_with_more_partitions_than_the_cache_limit_is_still_shown(

@@ -5,8 +5,10 @@ from __future__ import annotations
 import ast
 import re
 import shlex
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 
 import click
@@ -44,8 +46,13 @@ SUBJECT = ProblemSubject(
 )  # fmt: skip
 
 
+@cache
+def options_of(command: str) -> Mapping[str, object]:
+    return parse(shlex.split(command)[1:]).params
+
+
 def option_of(command: str, name: str) -> object:
-    return parse(shlex.split(command)[1:]).params[name]
+    return options_of(command)[name]
 
 
 def complete_commands(prose: str) -> list[str]:
@@ -97,7 +104,7 @@ async def test_commands_of_plans_and_outcomes_keep_the_zookeeper_options(name, s
     outcome = await executor.apply(plan, typed=plan.confirmation.expected)
     texts = (plan.command, plan.undo, *plan.facts, *plan.warnings, *outcome.notes, outcome.rollback_command)
     commands = [command for text in texts for _, command, _ in split_commands(text or "") if command]
-    found = {(option_of(each, "zookeeper"), option_of(each, "zk_config")) for each in commands}
+    found = {(options["zookeeper"], options["zk_config"]) for options in map(options_of, commands)}
     assert found == {(target.zookeeper, target.zk_config)}
 
 

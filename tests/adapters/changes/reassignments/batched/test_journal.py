@@ -33,6 +33,7 @@ from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.placement.model import Move
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, ReassigningCluster
+from tests.support.virtual_time import run_virtual
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 EARLIER = {
@@ -95,26 +96,30 @@ async def killed_in_second_move(cluster: ReassigningCluster) -> MoveJournal:
 
 
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "abandon"])
-async def test_resuming_or_cancelling_a_killed_batched_reassignment_restores_the_original_throttles(
-    cluster: ReassigningCluster, is_resumed: bool
+@pytest.mark.usefixtures("cluster")
+def test_resuming_or_cancelling_a_killed_batched_reassignment_restores_the_original_throttles(
+    is_resumed: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    for step in itertools.count():
-        cluster = ReassigningCluster(state_directory=cluster.state_directory)
-        moves = throttled_plan(cluster)
-        if not await kill_at_step(cluster, moves, step):
-            break
-        journal = cluster.journal()
-        assert journal is not None
-        context = cluster.context
-        if is_resumed:
-            evidence = await run_moves(replace(context, patience=WaitPolicy(0.005, 0.0001)), journal)
-            assert cluster.started == [move.partition for move in moves], step
-            assert [cluster.row(move.partition).leader for move in moves] == [4, 1, 3], step
-        else:
-            evidence = await abandon_moves(replace(context, patience=WaitPolicy(10, 0.0001)), journal)
-        assert (evidence.is_confirmed, evidence.is_complete) == (True, True), step
-        assert (cluster.throttles, cluster.copying, cluster.journal()) == (EARLIER, {}, None), step
-    assert step > 25
+    async def kill_at_each_step() -> int:
+        for step in itertools.count():
+            cluster = ReassigningCluster(state_directory=tmp_path)
+            moves = throttled_plan(cluster)
+            if not await kill_at_step(cluster, moves, step):
+                break
+            journal = cluster.journal()
+            assert journal is not None
+            context = cluster.context
+            if is_resumed:
+                evidence = await run_moves(replace(context, patience=WaitPolicy(0.005, 0.0001)), journal)
+                assert cluster.started == [move.partition for move in moves], step
+                assert [cluster.row(move.partition).leader for move in moves] == [4, 1, 3], step
+            else:
+                evidence = await abandon_moves(replace(context, patience=WaitPolicy(10, 0.0001)), journal)
+            assert (evidence.is_confirmed, evidence.is_complete) == (True, True), step
+            assert (cluster.throttles, cluster.copying, cluster.journal()) == (EARLIER, {}, None), step
+        return step
+
+    assert run_virtual(kill_at_each_step(), monkeypatch) > 25
 
 
 async def test_reassignment_journal_is_an_owner_only_file_that_lists_the_remaining_partitions(
