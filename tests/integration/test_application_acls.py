@@ -3,7 +3,13 @@
 from __future__ import annotations
 
 import json
+import re
+import shlex
+import signal
+import sys
 from collections.abc import Mapping
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any, Final
 from uuid import uuid4
 
@@ -14,9 +20,13 @@ from ktui.adapters.sandbox.listeners import GUEST
 from ktui.adapters.sandbox.security.secured_files import read_passwords
 from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.acl_grants import PRINCIPAL
+from tests.integration.authorizers import KINDS
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.production.catalogue import ORDERS, STUCK_GROUP, TOPICS
+from tests.support.programs.terminal import Terminal
+from tests.tui.cli.ktui_runner import ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.extended]
 TOPIC = "sales"
@@ -80,6 +90,51 @@ def read(secured: Secured) -> bytes:
         return value
     finally:
         consumer.close()
+
+
+def printed(*words: str) -> Any:
+    done = ktui(*words, "--json")
+    assert done.stdout, done.stderr
+    return json.loads(done.stdout)
+
+
+def check_stuck_group(application: list[str], super_user: list[str]) -> None:
+    def has_committed() -> bool:
+        groups = printed("group", "list", "--lag", *application)["groups"]
+        return any(each["name"] == STUCK_GROUP.name and each["lag"] for each in groups)
+
+    wait_until(has_committed, SERVER_PATIENCE_S, "the stuck group has committed")
+    with ThreadPoolExecutor(1) as threads:  # Both commands observe the group for a long time.
+        diagnosis = threads.submit(printed, "group", "why", STUCK_GROUP.name, *application)
+        problems = printed("status", "--groups", "30s", *super_user)["wrong"]
+    alarms = [each["key"] for each in problems if "group" in each["about"] and each["severity"] != "note"]
+    assert alarms == [f"group-stuck:{STUCK_GROUP.name}"]
+    causes = [(each["cause"], each["topic"], each["offset"]) for each in diagnosis.result()["causes"]]
+    assert causes == [("stuck-record", ORDERS.name, 1)]
+
+
+@pytest.mark.parametrize("mode", KINDS)
+def test_workload_prints_an_application_that_finds_the_stuck_group_but_cannot_describe_configs(
+    mode: SandboxMode, tmp_path: Path
+) -> None:
+    """This test comes first, so that its cluster is gone before the `secured` cluster starts."""
+    command = [sys.executable, "-m", "tests.tools.workload", "--acls", "--mode", mode]
+    with Terminal(command, columns=300, env={"TMPDIR": str(tmp_path)}) as tool:
+        tool.wait_for("The workload runs", 2 * SERVER_PATIENCE_S)
+        application, super_user = map(shlex.split, re.findall(r"bin/ktui (-b .*)", tool.screen()))
+        check_stuck_group(application, super_user)
+
+        visible = {topic["name"] for topic in printed("topic", "list", *application)["topics"]}
+        assert visible == {topic.name for topic in TOPICS if topic.name.startswith("prod.")}
+        get_config = ("config", "get", "--topic", ORDERS.name)
+        assert "min.insync.replicas" in ktui(*get_config, *super_user).stdout
+        denied = ktui(*get_config, *application)
+        assert denied.returncode == 1
+        assert "needs DescribeConfigs" in denied.stderr
+
+        tool.signal(signal.SIGTERM)
+        assert tool.wait_exit() == 0, tool.screen()
+    assert not list(tmp_path.glob("ktui-workload-*"))
 
 
 def test_consumer_and_producer_acls_grant_access_to_only_the_specified_topic(secured: Secured) -> None:
