@@ -49,7 +49,7 @@ BUNDLE_LOCK = ROOT / "locks/requirements-bundle.lock"
 MUTATION_LOCK = ROOT / "locks/requirements-mutation.lock"
 DIST = ROOT / "dist"
 LINKS = [f"src/ktui/{directory}" for directory in ("adapters", "tui", "widgets")]
-PARALLEL_OPTIONS = ("-n", "auto", "--dist", "loadscope", "--no-loadscope-reorder")
+PARALLEL_OPTIONS = ("-n", "auto", "--dist", "each")
 PYTHON_VARIABLES = ("PYTHONHOME", "PYTHONPATH", "PYTHONSTARTUP")
 IGNORED_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "UV_FIND_LINKS", *PYTHON_VARIABLES)
 

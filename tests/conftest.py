@@ -35,6 +35,7 @@ pytest_plugins = [
     "tests.support.own_ports",
     "tests.support.scheduling",
     "tests.support.preflight",
+    "tests.support.seeds",
     "tests.support.shards",
     "tests.support.slow_tests",
 ]
@@ -172,7 +173,7 @@ def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatc
     use_idle_detection(monkeypatch)
     parse_styles_once(monkeypatch)
     textual_shortcuts.cache_lookups(monkeypatch)
-    textual_shortcuts.paint_on_demand(monkeypatch, request.path)
+    textual_shortcuts.paint_on_demand(monkeypatch, request.node)
     # Computing takes no virtual time, so long work would never yield to other tasks.
     reads = itertools.count()
     monkeypatch.setattr(steps, "monotonic", lambda: time.monotonic() + next(reads) * steps.STEP_S / 20)

@@ -13,7 +13,13 @@ from tests.support.scheduling import pytest_xdist_auto_num_workers
 from tests.support.shards import TESTS
 
 
-def test_workers_run_every_test_once_and_only_one_runs_integration_tests(pytester, monkeypatch):
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "paths",
+    [[], ["tests/integration", *(f"tests/unit/test_unit{n}.py" for n in range(6))]],
+    ids=["all", "named"],
+)
+def test_workers_run_every_test_once_and_only_one_runs_integration_tests(pytester, monkeypatch, paths):
     monkeypatch.setenv("PYTHONPATH", str(TESTS.parent))
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     source = """
@@ -26,13 +32,18 @@ def test_workers_run_every_test_once_and_only_one_runs_integration_tests(pyteste
         **{f"tests/integration/test_{number}": source for number in range(4)},
         **{f"tests/unit/test_unit{number}": source for number in range(6)},
     )
-    options = ["-p", "xdist", "-p", "tests.support.scheduling", "-n", "2", "--dist", "loadscope", "-v"]
+    options = ["-p", "xdist", "-p", "tests.support.scheduling", "-n", "3", "--dist", "each", "-v", *paths]
 
     result = pytester.runpytest_subprocess(*options, timeout=SERVER_PATIENCE_S)
 
     result.assert_outcomes(passed=30)
-    assert len(set(re.findall(r"\[(gw\d)\].* PASSED tests/", result.stdout.str()))) == 2
-    assert len(set(re.findall(r"\[(gw\d)\].* PASSED tests/integration", result.stdout.str()))) == 1
+    runs = re.findall(r"\[(gw\d)\] \[ *(\d+)%\] PASSED tests/(\w+)", result.stdout.str())
+    assert {(worker, directory) for worker, _, directory in runs} == {
+        ("gw0", "integration"),
+        ("gw1", "unit"),
+        ("gw2", "unit"),
+    }
+    assert runs[-1][1] == "100"
 
 
 @pytest.mark.parametrize(
@@ -43,15 +54,19 @@ def test_workers_run_every_test_once_and_only_one_runs_integration_tests(pyteste
         ("tui", None, 4),
         ("integration", None, 0),
         (".", ["records"], 0),
-        (".", ["records", "unit"], 4),
+        (".", ["unit"], 4),
+        (".", None, 5),
     ],
 )
-def test_work_that_can_be_split_gets_one_worker_per_core(monkeypatch, paths, shards, workers):
+def test_work_that_can_be_split_gets_one_worker_per_core_and_one_for_servers(
+    monkeypatch, paths, shards, workers
+):
     monkeypatch.setattr(os, "process_cpu_count", lambda: 4)
     config = SimpleNamespace(
         args=paths.split(),
         rootpath=TESTS.parent,
         invocation_params=SimpleNamespace(dir=TESTS),
-        getoption=lambda name, default: shards,
+        option=SimpleNamespace(markexpr=""),
+        getoption={"shard": shards}.get,
     )
     assert pytest_xdist_auto_num_workers(config) == workers

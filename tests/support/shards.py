@@ -13,8 +13,6 @@ from typing import Final
 
 import pytest
 
-pytest_plugins = ["tests.support.seeds"]
-
 TESTS: Final = Path(__file__).parents[1]
 
 

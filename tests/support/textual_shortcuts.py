@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import cache
-from pathlib import Path
 from types import CodeType
 from typing import Any, Final
 
@@ -63,11 +62,13 @@ def cache_lookups(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(_callback, "_count_parameters", _count_parameters)
 
 
-def paint_on_demand(patch: pytest.MonkeyPatch, test_file: Path) -> None:
+def paint_on_demand(patch: pytest.MonkeyPatch, test: pytest.Item) -> None:
     """Paint a view or dialog only when its test reads the screen.
 
     That would hide a crash in any other frame, so the `test_every_*` files, the snapshots and the tests of the
     application and the widgets still paint them all.
     """
-    if any(map(test_file.full_match, _PAINTED_ON_DEMAND)) and not test_file.match("test_every_*"):
+    if test.path.match("test_every_*") or test.get_closest_marker("every_frame"):
+        return
+    if any(map(test.path.full_match, _PAINTED_ON_DEMAND)):
         patch.setattr(Screen, "_compositor_refresh", _skip_frame)

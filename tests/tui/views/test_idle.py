@@ -16,6 +16,8 @@ from ktui.widgets.tables.rows import Row
 from tests.tui.builders import NOW, quorum, small, zookeeper
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.every_frame
+
 VIEWS = ["1", "2", "3", "4", "5"]
 
 

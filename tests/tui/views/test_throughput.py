@@ -210,6 +210,7 @@ def repaints(monkeypatch: pytest.MonkeyPatch) -> list[Widget]:
     return made
 
 
+@pytest.mark.every_frame
 async def test_new_rates_cause_no_redraw_while_the_console_is_paused(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         await ui.press("3")
@@ -248,6 +249,7 @@ async def test_periodic_refresh_skips_a_view_that_was_just_redrawn_for_new_rates
 
 
 @pytest.mark.parametrize("key", ["1", "2", "3", "4", "5"])
+@pytest.mark.every_frame
 async def test_screens_are_not_redrawn_while_all_message_rates_stay_at_zero(
     key: str, repaints: list[Widget]
 ) -> None:
@@ -261,6 +263,7 @@ async def test_screens_are_not_redrawn_while_all_message_rates_stay_at_zero(
         assert repaints == []
 
 
+@pytest.mark.every_frame
 async def test_new_rates_do_not_redraw_a_hidden_view(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         await ui.press("3", "1")

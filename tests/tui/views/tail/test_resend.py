@@ -82,6 +82,7 @@ async def test_resend_from_the_record_page_uses_the_displayed_record(
         assert not sent
 
 
+@pytest.mark.every_frame
 async def test_value_has_the_focus_whenever_the_resend_form_is_drawn(
     tails: Tails, sent: list[NewRecord | None], monkeypatch: pytest.MonkeyPatch
 ) -> None:
