@@ -47,6 +47,7 @@ HIDDEN_PREFIXES = ("KTUI_", "TEXTUAL", "CLICOLOR", "KAFKA_OPTS", "KAFKA_HOME", "
 HIDDEN = ("NO_COLOR", "FORCE_COLOR", "COLORTERM", "COLORFGBG", "COLUMNS", "LINES")
 XDG_VARIABLES = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_RUNTIME_DIR")
 temporary_root = pytest.StashKey[Path]()
+last_home = pytest.StashKey[Path]()
 current_file = pytest.StashKey[Path]()
 directory_numbers = itertools.count()
 
@@ -169,7 +170,7 @@ def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatc
         for name in ("consoles", "zookeeper", "profiles"):
             shutil.rmtree(Path(os.environ["XDG_STATE_HOME"], "ktui", name), ignore_errors=True)
         return
-    use_empty_home(request.config.stash[temporary_root], monkeypatch)
+    use_empty_home(request.config, monkeypatch)
     use_idle_detection(monkeypatch)
     parse_styles_once(monkeypatch)
     textual_shortcuts.cache_lookups(monkeypatch)
@@ -189,10 +190,17 @@ def forked_commands(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPa
     enable_forks((own.parent if hasattr(pytestconfig, "workerinput") else own) / "commands")
 
 
-def use_empty_home(parent: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Point HOME and the XDG variables to a new directory."""
-    home = tempfile.mkdtemp(prefix="home-", dir=parent)
-    monkeypatch.setenv("HOME", home)
+def use_empty_home(config: pytest.Config, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Point HOME and the XDG variables to an empty directory with a new name."""
+    home = config.stash[temporary_root] / f"home-{next(directory_numbers)}"
+    previous = config.stash.get(last_home, None)
+    # Most tests write nothing there, and creating and deleting a directory would take longer than they do.
+    if previous and previous.exists() and not any(previous.iterdir()):
+        previous.rename(home).chmod(0o700)
+    else:
+        home.mkdir(mode=0o700)
+    config.stash[last_home] = home
+    monkeypatch.setenv("HOME", str(home))
     for name in (*XDG_VARIABLES, "XDG_CACHE_HOME"):
         monkeypatch.setenv(name, f"{home}/{name.lower()}")
 

@@ -20,17 +20,20 @@ MAX_LISTED: Final = 15
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Note the tier in the report, which is all that the xdist controller sees."""
     report = yield
-    report.should_be_quick = tier_of(item) is Tier.QUICK and not needs_servers(item)
+    if report.when == "call":
+        report.should_be_quick = tier_of(item) is Tier.QUICK and not needs_servers(item)
     return report
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    cases = defaultdict(lambda: defaultdict(float))
-    for outcome in ("passed", ""):  # The reports of fixtures have no outcome.
-        for report in terminalreporter.stats.get(outcome, ()):
-            if getattr(report, "should_be_quick", False):
-                cases[report.nodeid.partition("[")[0]][report.nodeid] += report.duration
-    slow = [(mean_s, test) for test, each in cases.items() if (mean_s := fmean(each.values())) >= SLOW_S]
+    fixtures_s = defaultdict(float)
+    for report in terminalreporter.stats.get("", ()):  # The reports of setup and teardown have no outcome.
+        fixtures_s[report.nodeid] += report.duration
+    cases = defaultdict(list)
+    for report in terminalreporter.stats.get("passed", ()):
+        if getattr(report, "should_be_quick", False):
+            cases[report.nodeid.partition("[")[0]].append(report.duration + fixtures_s[report.nodeid])
+    slow = [(mean_s, test) for test, each in cases.items() if (mean_s := fmean(each)) >= SLOW_S]
     if not slow:
         return
     terminalreporter.section("slow tests without a marker")

@@ -13,7 +13,7 @@ from textual.message import Message
 from textual.message_pump import MessagePump
 from textual.screen import Screen
 
-_PAINTED_ON_DEMAND: Final = ("**/tests/tui/views/**", "**/tests/tui/dialogs/**")
+_PAINTED_ON_DEMAND: Final = ("tests/tui/views/", "tests/tui/dialogs/")
 _FIND_HANDLERS: Final = MessagePump._get_dispatch_methods
 _COUNT_PARAMETERS: Final = _callback._count_parameters
 _parameter_counts: Final[dict[tuple[CodeType, bool], int]] = {}
@@ -68,7 +68,7 @@ def paint_on_demand(patch: pytest.MonkeyPatch, test: pytest.Item) -> None:
     That would hide a crash in any other frame, so the `test_every_*` files, the snapshots and the tests of the
     application and the widgets still paint them all.
     """
-    if test.path.match("test_every_*") or test.get_closest_marker("every_frame"):
+    if not test.nodeid.startswith(_PAINTED_ON_DEMAND):
         return
-    if any(map(test.path.full_match, _PAINTED_ON_DEMAND)):
+    if not test.path.match("test_every_*") and not test.get_closest_marker("every_frame"):
         patch.setattr(Screen, "_compositor_refresh", _skip_frame)
