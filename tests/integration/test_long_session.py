@@ -36,7 +36,12 @@ SCREENS: Final = "123678"
 LIFETIME_S: Final = 40.0
 """How long each temporary topic and its group exist."""
 
-pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.kraft, pytest.mark.timeout(TIMEOUT_S)]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.extended,
+    pytest.mark.kraft,
+    pytest.mark.timeout(TIMEOUT_S),
+]
 
 
 class Usage(NamedTuple):

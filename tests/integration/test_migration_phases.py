@@ -35,7 +35,12 @@ from tests.support.programs.fork_server import Command, ForkServer
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import WatchProcess
 
-pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.zookeeper, pytest.mark.timeout(1_800)]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.extended,
+    pytest.mark.zookeeper,
+    pytest.mark.timeout(1_800),
+]
 
 TOPIC = "orders"
 SETTLE_S = 15.0

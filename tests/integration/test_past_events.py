@@ -18,7 +18,12 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import ktui
 
-pytestmark = [pytest.mark.dedicated_controllers, pytest.mark.integration, pytest.mark.extended, pytest.mark.both_kinds]
+pytestmark = [
+    pytest.mark.dedicated_controllers,
+    pytest.mark.integration,
+    pytest.mark.extended,
+    pytest.mark.both_kinds,
+]
 
 
 @pytest.mark.parametrize("seed", [1, 2])

@@ -19,7 +19,8 @@ from tests.adapters.upgrades.builders import facts, node, report
 from tests.support.kafka_config import MINIMAL_FILES, edge_settings, probe
 
 pytestmark = [
-    pytest.mark.integration, pytest.mark.extended,
+    pytest.mark.integration,
+    pytest.mark.extended,
     pytest.mark.kraft,
     pytest.mark.timeout(900),
     pytest.mark.skipif(shutil.which("javac") is None, reason="needs a JDK"),

@@ -38,7 +38,12 @@ from tests.support.clusters.reconfiguration import set_broker_properties
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.zookeeper, pytest.mark.timeout(1_500)]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.extended,
+    pytest.mark.zookeeper,
+    pytest.mark.timeout(1_500),
+]
 
 LEFTOVER = {
     "version": 0, "kraft_controller_id": 3000, "kraft_controller_epoch": 9, "kraft_metadata_offset": 500_000,

@@ -26,7 +26,12 @@ from tests.support.clusters.migration import finalize_migration, migrate, migrat
 from tests.support.clusters.reconfiguration import set_broker_properties
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.zookeeper, pytest.mark.timeout(1_500)]
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.extended,
+    pytest.mark.zookeeper,
+    pytest.mark.timeout(1_500),
+]
 
 MIN_ISR = {"min.insync.replicas": "2"}
 UPGRADE = 1
