@@ -346,7 +346,7 @@ def command_shots(arguments: list[str]) -> None:
 
 def command_snapshots(arguments: list[str]) -> None:
     """Regenerate tests/tui/snapshots/ (review the diff afterwards)"""
-    exec_module("pytest", "-q", "--renew-snapshots", "tests/tui/test_snapshots.py", *arguments)
+    exec_module("pytest", "-q", "--tier=all", "--renew-snapshots", "tests/tui/test_snapshots.py", *arguments)
 
 
 def command_demo(arguments: list[str]) -> None:

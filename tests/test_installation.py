@@ -33,6 +33,7 @@ def test_dev_py_repairs_links_that_a_zip_tool_unpacked_as_text(tmp_path: Path) -
 
 
 @pytest.mark.extended
+@pytest.mark.integration  # pip needs the user's settings for the package index.
 def test_installing_needs_no_compiler(tmp_path: Path) -> None:
     options = [
         "--dry-run",

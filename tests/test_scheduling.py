@@ -46,6 +46,20 @@ def test_workers_run_every_test_once_and_only_one_runs_integration_tests(pyteste
     assert runs[-1][1] == "100"
 
 
+@pytest.mark.slow
+def test_worker_that_crashes_during_collection_fails_the_run(pytester, monkeypatch):
+    monkeypatch.setenv("PYTHONPATH", str(TESTS.parent))
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    pytester.makeconftest("def pytest_xdist_node_collection_finished(): open('collected', 'w').close()")
+    crash = "import os, time\nwhile not os.path.exists('collected'): time.sleep(0.01)\nos._exit(1)"
+    pytester.makepyfile(**{"tests/integration/test_crash": crash, "tests/test_unit": "def test_it(): ..."})
+    options = ["-p", "xdist", "-p", "tests.support.scheduling", "-n", "2", "--dist", "each"]
+
+    assert (
+        pytester.runpytest_subprocess(*options, timeout=SERVER_PATIENCE_S).ret == pytest.ExitCode.TESTS_FAILED
+    )
+
+
 @pytest.mark.parametrize(
     ("paths", "shards", "workers"),
     [

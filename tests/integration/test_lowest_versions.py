@@ -60,4 +60,4 @@ def test_decoding_and_completion_work_with_the_lowest_direct_versions(tmp_path: 
         "--editable",
         ".[dev]",
     )
-    run(python, "-m", "pytest", "-q", "-p", "no:cacheprovider", *TESTS)
+    run(python, "-m", "pytest", "-q", "--tier=all", "-p", "no:cacheprovider", *TESTS)

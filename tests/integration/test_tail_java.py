@@ -77,6 +77,7 @@ def test_tail_reads_records_of_the_java_producer_with_every_codec(
 
 
 @pytest.mark.extended
+@pytest.mark.integration
 @pytest.mark.kraft
 def test_tail_fetches_from_a_follower_in_its_rack_until_that_broker_dies(tmp_path: Path) -> None:
     selector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"

@@ -43,6 +43,8 @@ def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
         or all(path.is_relative_to(config.rootpath / INTEGRATION) for path in paths)
         or (shards and "unit" not in shards)
         or config.getoption("lf", False)  # A worker without a failed test would run all of its tests.
+        or config.getoption("maxfail", 0)  # A failure would not stop the other workers.
+        or config.getoption("stepwise", False)
     ):
         return 0
     return min((os.process_cpu_count() or 1) + may_start_servers(config), MAX_WORKERS)
@@ -85,6 +87,11 @@ class Total:
 
     def pytest_runtest_logstart(self) -> None:
         self._session.testscollected = self._count
+
+    def pytest_testnodedown(self, error: object) -> None:
+        """Fail the run if a worker crashed. During collection, no test would report that."""
+        if error:
+            self._session.testsfailed += 1
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -67,7 +67,7 @@ SHARDS: Final = {
     # Several brokers of the file's own, mostly to break them: restarts, outages, slow brokers and reassignments.
     "multi-broker": integration(
         "balance* behind_haproxy broker_transitions cluster_problems_network cluster_problems_node_faults"
-        " common_tasks complete_results data_loss dead_broker election_advice first_run footprint*"
+        " common_tasks complete_results data_loss dead_broker election_advice false_alarms first_run footprint*"
         " metadata_log_long outage_advice placement_map quorum rolling_restart safe_to_stop_accuracy"
         " safe_to_stop_topologies slow_broker* topic_review undo_advice watch_alerts zookeeper_outage"
     ),

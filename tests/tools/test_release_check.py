@@ -267,8 +267,9 @@ def test_check_is_judged_by_the_summary_of_pytest(root, monkeypatch, body, expec
         ("=== 2 passed, 9 deselected in 1.00s ===\n3 passed in 61.00s (0:01:01)", (Result.PASSED, 5, 0)),
         ("=== 2 passed, 1 skipped in 1.00s ===\n=== 3 passed in 2.00s ===", (Result.INCOMPLETE, 5, 1)),
         (f"SKIPPED [2] a.py:1: {NOT_APPLICABLE}old\n=== 2 skipped in 1.00s ===", (Result.INCOMPLETE, 0, 2)),
+        ("=== 2 passed, 1 rerun in 1.00s ===", (Result.FAILED, 2, 0)),
     ],
-    ids=["two-runs", "skip-without-a-reason", "nothing-passed"],
+    ids=["two-runs", "skip-without-a-reason", "nothing-passed", "rerun"],
 )
 def test_every_run_of_pytest_in_a_check_counts(output, expected):
     assert judge(CHECKS["ci"], 0, output)[:3] == expected

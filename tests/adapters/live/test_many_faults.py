@@ -28,6 +28,7 @@ def test_memory_stays_bounded_while_brokers_repeatedly_fail_and_recover() -> Non
 
 
 @pytest.mark.extended
+@pytest.mark.timeout(1_800)
 def test_memory_stays_below_40_mb_with_the_default_limits() -> None:
     cluster = FaultyCluster(timeline_bytes=timeline.LIMIT_BYTES, rates_bytes=MEMORY_BYTES)
     for number in range(2_000):

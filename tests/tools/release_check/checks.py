@@ -74,7 +74,9 @@ def judge(check: Check, exit_code: int, output: str) -> Verdict:
             inapplicable += int(count)
         else:
             problems.append(f"skipped: {reason}")
-    if exit_code or (check.runs_tests and not totals):
+    if totals["rerun"]:
+        problems.append("failed: a server did not start, and its test passed only when rerun")
+    if exit_code or totals["rerun"] or (check.runs_tests and not totals):
         result = Result.FAILED
     elif check.runs_tests and (not totals["passed"] or totals["skipped"] > inapplicable):
         result = Result.INCOMPLETE
