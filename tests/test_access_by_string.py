@@ -51,6 +51,7 @@ def test_command_group_has_aliases() -> None:
     assert vars(CommandGroup("topic"))["aliases"] == {}
 
 
+@pytest.mark.slow
 def test_only_private_members_of_libraries_are_looked_up_by_string() -> None:
     names = {
         name.value

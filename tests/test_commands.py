@@ -13,6 +13,8 @@ from tests.support.programs.commands import run_command
 from tests.support.programs.fork_server import ForkServer
 from tests.support.programs.terminal import ktui
 
+pytestmark = pytest.mark.slow
+
 
 def test_command_is_forked_only_after_a_real_start_has_succeeded(tmp_path, monkeypatch):
     forked = []

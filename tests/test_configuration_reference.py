@@ -40,6 +40,7 @@ def test_config_reference_lists_exactly_the_accepted_keys(heading: str, keys: tu
     assert documented(heading) == set(keys)
 
 
+@pytest.mark.slow
 def test_config_reference_lists_every_environment_variable() -> None:
     sources = (path for package in ("adapters", "tui", "widgets") for path in (ROOT / package).rglob("*.py"))
     used = {name for path in sources for name in re.findall(r'"(KTUI_[A-Z_]+)"', path.read_text())}

@@ -71,6 +71,7 @@ def is_in_a_string(text: str, sources: list[str]) -> bool:
     return any(text in string_constants(source) for source in likeliest)
 
 
+@pytest.mark.slow
 def test_every_message_quoted_in_the_page_of_errors_exists_in_the_code() -> None:
     text = (REFERENCE / "errors.md").read_text()
     messages = re.findall(r"^- `([^`]+)`", text, re.MULTILINE)
@@ -137,6 +138,7 @@ def test_the_console_has_every_command_and_key_that_the_guide_names() -> None:
     assert keys - {command.key_text for command in COMMANDS} == set()
 
 
+@pytest.mark.slow
 def test_the_cli_has_every_command_and_option_that_the_guide_shows() -> None:
     text = written_manual(without="kafka-tools.md")  # `test_kafka_flags.py` parses its translated flags.
     code = "\n".join(re.findall(r"^ {4}.*|`[^`\n]+`", text, re.MULTILINE))
@@ -168,6 +170,7 @@ def test_every_path_in_the_architecture_document_exists() -> None:
     assert lost == []
 
 
+@pytest.mark.slow
 def test_the_examples_in_docstrings_run() -> None:
     paths = [path.relative_to(ROOT).with_suffix("") for path in CODE if ">>> " in path.read_text()]
     modules = [importlib.import_module("ktui." + ".".join(path.parts)) for path in paths]
@@ -183,6 +186,7 @@ def test_the_key_reference_lists_every_key_and_every_unbound_command() -> None:
     assert sorted((keys | words) - documented) == []
 
 
+@pytest.mark.slow
 def test_the_generated_pages_are_up_to_date() -> None:
     outdated = [path.name for path, text in manual.generated().items() if path.read_text() != text]
     assert outdated == [], "run python3 dev.py man"
@@ -199,6 +203,7 @@ def test_guide_stays_within_its_word_budget(guide: Path) -> None:
     assert prose_words(guide) <= WORD_BUDGETS[guide.stem]
 
 
+@pytest.mark.slow
 def test_every_page_that_the_code_names_exists() -> None:
     named = {page for path in CODE for page in re.findall(r"\bdocs/[\w/-]+\.md", path.read_text())}
     assert named
@@ -248,6 +253,7 @@ def test_the_reference_still_shows_the_released_fields_and_values() -> None:
     assert sorted(set(RELEASED["names"]["words"].split()) - shown) == []
 
 
+@pytest.mark.slow
 def test_the_reference_still_shows_the_released_commands_and_options() -> None:
     page = (REFERENCE / "commands.md").read_text()
     sections = dict(re.findall(r"^## (.*?)\n(.*?)(?=^## |\Z)", page, re.M | re.S))

@@ -52,11 +52,13 @@ def test_lint_detects_each_way_of_branching_on_error_message_text(code: str) -> 
     assert list(text_decisions(ast.parse(code))) == [1]
 
 
+@pytest.mark.slow
 def test_no_code_branches_on_the_wording_of_an_error_message() -> None:
     found = {name: lines for name, tree in sources(CANDIDATE) if (lines := list(text_decisions(tree)))}
     assert {name: lines for name, lines in found.items() if name not in MAY_MATCH_TEXT} == {}
 
 
+@pytest.mark.slow
 def test_every_connect_error_is_raised_with_a_failure_kind() -> None:
     without_kind = [
         f"{name}:{node.lineno}"

@@ -41,6 +41,7 @@ def run(program):
     return run_watched(["-c", PRELUDE + program], LIMITS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "freeze"),
     [
@@ -59,10 +60,12 @@ def test_frozen_program_is_ended_and_shows_its_stack(body, freeze):
     assert "in planted" in outcome.errors
 
 
+@pytest.mark.slow
 def test_limits_apply_to_each_step_and_not_to_the_whole_run():
     outcome = run("for step in range(6):\n    print(step)\n    compute(0.1)\n    time.sleep(0.1)")
     assert outcome == (0, "0\n1\n2\n3\n4\n5\n", "", None)
 
 
+@pytest.mark.slow
 def test_thread_that_waits_for_a_core_is_not_idle():
     assert run(STARVED) == (0, "\n", "", None)

@@ -115,6 +115,7 @@ def test_mutable_decorator_behaves_like_the_standard_librarys_dataclass(shape: i
     assert ours == theirs
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make", [frozen, mutable])
 def test_init_treats_every_call_alike_before_and_after_it_is_compiled(make: Callable[..., Any]) -> None:
     def outcome(cls: type[Any], count: int, names: tuple[str, ...]) -> object:

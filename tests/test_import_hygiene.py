@@ -13,6 +13,8 @@ from ktui.tui.views.pages import load_view_class
 from tests.support.loaded_modules import REPORT, ROOT, loaded_by
 from tests.support.network.non_kafka_servers import closed_port
 
+pytestmark = pytest.mark.slow
+
 TERMINAL = ("textual", "rich", "plotext")
 KAFKA = ("aiokafka", "kazoo", "kio")
 RUN_KTUI = f"""

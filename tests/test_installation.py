@@ -14,6 +14,7 @@ from tests.support.programs.other_python import run_as
 from tests.support.programs.terminal import ROOT
 
 
+@pytest.mark.slow
 def test_dev_py_reruns_itself_with_a_newer_python_when_started_with_python_3_9(tmp_path: Path) -> None:
     (tmp_path / "python3.15").write_text("#!/bin/sh\nexit 127\n")
     (tmp_path / "python3.15").chmod(0o755)

@@ -44,6 +44,7 @@ def run(repository, *arguments):
     )
 
 
+@pytest.mark.slow
 def test_each_commit_runs_in_the_callers_directory_with_its_own_code_and_state(repository):
     results = [run(repository, name, "--help", "two words") for name in ("HEAD~", "HEAD")]
     assert [(each.returncode, each.stderr) for each in results] == [(3, "")] * 2
@@ -54,6 +55,7 @@ def test_each_commit_runs_in_the_callers_directory_with_its_own_code_and_state(r
     assert old["state"] != new["state"]
 
 
+@pytest.mark.slow
 def test_cache_is_reused_unless_it_was_left_incomplete(repository):
     files = Path(json.loads(run(repository, "HEAD").stdout)["state"]).with_name("files")
     (files / "src/ktui/__init__.py").write_text(PROGRAM % 99)
@@ -75,6 +77,7 @@ def test_commit_with_other_pins_gets_its_own_libraries(repository, tmp_path):
     assert Path(json.loads(run(repository, "HEAD~").stdout)["click"]).name == "click.py"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "reason"), [("typo", "commit typo"), ("HEAD~2", "no ktui")])
 def test_unusable_commit_is_rejected_in_one_line(repository, name, reason):
     result = run(repository, name)

@@ -109,6 +109,7 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     return dict(zip(parts[1::2], parts[2::2], strict=True))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(len(PLANTS)), ids=[f"{plant[0]}: {plant[2]}" for plant in PLANTS])
 def test_each_import_linter_contract_reports_a_deliberately_forbidden_import(
     found: dict[str, str], number: int

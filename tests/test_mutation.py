@@ -53,6 +53,7 @@ def test_mutant_is_caught_only_by_a_repeated_failure_that_needs_it(mutated, orig
     assert catching_test(["a", "b"], failing(mutated), failing(original)) == expected
 
 
+@pytest.mark.slow
 def test_each_equivalent_mutant_has_a_reason_and_is_unambiguous() -> None:
     root = Path(__file__).parents[1]
     for each in tomllib.loads((root / "tests/tools/mutation/equivalent.toml").read_text())["mutant"]:

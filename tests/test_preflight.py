@@ -40,6 +40,7 @@ def test_failed_download_ends_the_run_with_the_reason(monkeypatch):
         preflight.pytest_sessionstart(SimpleNamespace(config=config))
 
 
+@pytest.mark.slow
 def test_pytest_names_the_dev_extra_if_a_plugin_is_missing():
     program = "import sys, pytest; sys.modules['xdist'] = None; pytest.main(['--disable-plugin-autoload'])"
     done = subprocess.run(

@@ -242,6 +242,7 @@ READERS: Final[dict[str, tuple[Callable[[Path], object], object, Callable[[Chanc
 }  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", READERS)
 def test_config_and_secret_files_parse_the_same_in_any_encoding_and_with_any_line_endings(
     tmp_path: Path, name: str

@@ -38,6 +38,7 @@ def run(pytester, pytestconfig, monkeypatch):
     return lambda *options: pytester.runpytest_inprocess("--assert=plain", *plugins, *options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("argument", "given", "expected"),
     [
@@ -55,6 +56,7 @@ def test_seed_depends_on_the_tier_unless_it_is_given(run, monkeypatch, argument,
     assert os.environ[seeds.SEED_VARIABLE] == given
 
 
+@pytest.mark.slow
 def test_worker_that_starts_on_a_later_day_uses_the_same_seed_and_prints_it_with_a_failure(run):
     output = run("--tier=all", "-p", "xdist.plugin", "-n1").stdout
     output.fnmatch_lines(["[[]gw0[]]*", "E*used 20010203.", "To replay *KTUI_TEST_SEED=20010203"])

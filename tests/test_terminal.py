@@ -13,6 +13,8 @@ import pytest
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import NeverShown, Terminal
 
+pytestmark = pytest.mark.slow
+
 TEXTUAL_APP = """
 from textual.app import App
 from textual.widgets import Input, Static

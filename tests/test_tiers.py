@@ -63,6 +63,7 @@ def test_command_line_selects_the_tiers(pytester, arguments, expected):
     assert sweeps.has_every_case is ("other_version" in expected)
 
 
+@pytest.mark.slow
 def test_pattern_that_matches_no_case_is_an_error(pytester):
     pytester.makepyfile(test_cases=CASES.replace('"3*"', '"9"'))
     failures = pytester.inline_run(*PLUGINS).getfailedcollections()

@@ -39,6 +39,7 @@ def sends_timestamp(call: ast.Call) -> bool:
     return bool(candidates) and not any(ast.unparse(one).startswith("OffsetSpec.") for one in candidates)
 
 
+@pytest.mark.slow
 def test_no_code_outside_the_kafka_client_looks_up_offsets_by_timestamp() -> None:
     found = {
         f"{path.relative_to(ROOT)}:{function}"

@@ -74,6 +74,7 @@ def test_documented_commands_options_and_choices_exist() -> None:
     assert sorted(documented.difference(command_line_names(command_line(), "ktui"))) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", DOCUMENTED["names"])
 def test_documented_names_exist(kind: str) -> None:
     assert sorted(set(DOCUMENTED["names"][kind].split()).difference(EXISTING[kind]())) == []

@@ -18,6 +18,7 @@ RECORDING: Final = Path(__file__).with_name("demo-0.7.0.ktui")
 CONFIG: Final = Path(__file__).with_name("config-0.7.0.toml")
 
 
+@pytest.mark.slow
 def test_recording_replays_the_values_that_its_release_replayed() -> None:
     released = json.loads(Path(f"{RECORDING}.json").read_text())
     recording = Recording(RECORDING)

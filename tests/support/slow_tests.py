@@ -9,7 +9,7 @@ from typing import Final
 
 import pytest
 
-from tests.support.tiers import Tier, needs_servers, tier_of
+from tests.support.tiers import Tier, tier_of
 
 SLOW_S: Final = 0.5
 """The time per case from which a test is listed. It leaves room for a busy machine and for first imports."""
@@ -21,7 +21,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     """Note the tier in the report, which is all that the xdist controller sees."""
     report = yield
     if report.when == "call":
-        report.should_be_quick = tier_of(item) is Tier.QUICK and not needs_servers(item)
+        report.should_be_quick = tier_of(item) is Tier.QUICK and not item.get_closest_marker("core")
     return report
 
 

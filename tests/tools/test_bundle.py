@@ -13,6 +13,7 @@ from tools.bundle import conda
 from tools.bundle.programs import ROOT, BuildError
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="the bundle is built on Linux")
 def test_bundle_build_explains_how_to_install_missing_build_tools(tmp_path: Path) -> None:
     result = run_as(sys.version_info[:2], tmp_path, ROOT / "dev.py", "bundle")

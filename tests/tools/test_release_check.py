@@ -60,6 +60,7 @@ def test_gate_starts_with_ci_alone_and_every_shard_can_be_named(capsys):
     assert "test-all --shard compare" in " ".join(CHECKS["compare"].command)
 
 
+@pytest.mark.slow
 def test_gate_lists_its_checks_and_reports_each_with_the_commit(run, root):
     head = subprocess.check_output(["git", "rev-parse", "--short=12", "HEAD"], cwd=root, text=True).strip()
     code, lines = run(first=shell("echo one"), second=shell("echo two >&2"))
@@ -84,6 +85,7 @@ def test_unknown_check_is_a_usage_error(run):
         run("other", only=shell("true"))
 
 
+@pytest.mark.slow
 def test_ci_runs_alone_and_the_others_two_at_a_time_with_the_usual_timeouts(run):
     usual = 'test -z "$KTUI_TEST_PATIENCE_FACTOR"'
     code, lines = run(
@@ -103,6 +105,7 @@ def test_ci_runs_alone_and_the_others_two_at_a_time_with_the_usual_timeouts(run)
     ]
 
 
+@pytest.mark.slow
 def test_failure_does_not_stop_the_other_checks_and_its_tests_are_listed(run):
     failing = shell("echo 'FAILED tests/test_it.py::test_b[x y] - assert 0'; false", runs_alone=True)
     code, lines = run(bad=failing, good=shell("true"))
@@ -112,6 +115,7 @@ def test_failure_does_not_stop_the_other_checks_and_its_tests_are_listed(run):
     assert lines[-1].endswith("has not passed the release gate.")
 
 
+@pytest.mark.slow
 def test_nothing_passes_until_a_failure_has_a_written_cause(run, root):
     run(only=shell("echo broken; false"))
     (cause,) = causes(root)
@@ -142,6 +146,7 @@ def test_uncommitted_change_is_refused_before_any_check_runs(run, root):
     assert not any(root.glob(".release-check/*/*.log"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
     [
@@ -167,6 +172,7 @@ def test_seed_is_passed_to_the_checks(run, monkeypatch):
     assert run(only=shell('test "$KTUI_TEST_SEED" = 7'))[0] == 0
 
 
+@pytest.mark.slow
 def test_second_run_in_the_same_clone_is_refused(run, root):
     with release_check._lock(root), pytest.raises(GateError, match="already running"):
         run(only=shell("true"))
@@ -203,6 +209,7 @@ def has_ended(pid):
         return True
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["SIGTERM"])
 @pytest.mark.parametrize("name", ["SIGTERM", "SIGINT", "SIGHUP"])
 def test_signal_ends_every_check_and_its_servers_and_keeps_the_failures_so_far(root, name):
@@ -227,6 +234,7 @@ def test_signal_ends_every_check_and_its_servers_and_keeps_the_failures_so_far(r
     assert [each.name for each in causes(root)] == ["b.cause"]
 
 
+@pytest.mark.slow
 def test_second_ctrl_c_kills_a_check_that_ignores_the_first(root, monkeypatch):
     gate = Gate(root, {"only": shell("trap '' INT; echo $$ > .release-check/pid; exec sleep 600")})
     pid = root / ".release-check/pid"
@@ -243,6 +251,7 @@ def test_second_ctrl_c_kills_a_check_that_ignores_the_first(root, monkeypatch):
     assert has_ended(int(pid.read_text()))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "expected"),
     [

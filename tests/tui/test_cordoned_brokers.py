@@ -22,6 +22,7 @@ def test_status_marks_a_broker_as_cordoned_only_if_all_its_log_dirs_are_cordoned
     assert [line.split()[0] for line in status_lines(SNAPSHOT, limit=None) if "cordoned" in line] == ["1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", [("1",), ("2",), ("2", "enter")], ids=["overview", "brokers", "broker"])
 async def test_brokers_screen_marks_a_cordoned_broker(keys: tuple[str, ...]) -> None:
     async with console(SNAPSHOT) as ui:
@@ -29,6 +30,7 @@ async def test_brokers_screen_marks_a_cordoned_broker(keys: tuple[str, ...]) -> 
         await ui.until(lambda: "cordoned" in ui.text)
 
 
+@pytest.mark.slow
 async def test_brokers_table_has_room_for_both_the_cordoned_label_and_the_response_time() -> None:
     async with console(SNAPSHOT, first_screen="brokers") as ui:
         ui.feed.publish(latency=LatencySnapshot({1: BrokerLatency(1)}))

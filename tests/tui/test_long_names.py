@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 
+import pytest
+
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui.clusters.rows import _groups_cell
 from ktui.tui.connect.app import ConnectApp
@@ -14,6 +16,8 @@ from tests.tui.builders import kraft, partition, topic, without_broker_2
 from tests.tui.connect.connect_helpers import lines
 from tests.tui.harness import SMALL, console
 from tests.tui.views.filled_console import filled_console
+
+pytestmark = pytest.mark.slow
 
 
 async def test_the_chooser_shows_whole_profile_names(tmp_path):

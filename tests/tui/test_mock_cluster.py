@@ -12,6 +12,8 @@ import pytest
 from tests.support.clusters.compatible import mock_cluster
 from tests.support.programs.tour import RECORDS, Shell, visit_every_screen
 
+pytestmark = pytest.mark.slow
+
 NOTE = "This server does not report: log dirs, min.insync.replicas, reassignments"
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.problems.stalls import Stalls
@@ -76,6 +78,7 @@ def described_states(snapshot: ClusterSnapshot) -> list[str]:
     return [re.split(" {2,}", row)[-1] for row in rows]
 
 
+@pytest.mark.slow
 async def test_screens_agree_on_the_number_of_under_replicated_partitions() -> None:
     async with console(broker_2_down()) as ui:
         for keys in (["1"], ["2"], ["5"]):
@@ -113,6 +116,7 @@ def test_header_totals_the_under_min_isr_partitions_across_all_dead_brokers() ->
     assert header.words == "broker 2 is down: 6 partitions are under min ISR (+1 more)"
 
 
+@pytest.mark.slow
 async def test_healthy_reassignment_is_never_shown_as_under_replicated() -> None:
     clicks = moving(isr=(1, 2))
     snapshot = kraft([clicks])
@@ -146,6 +150,7 @@ def test_partition_being_reassigned_is_under_replicated_if_an_original_replica_i
     assert re.findall(UNDER_REPLICATED, metrics(snapshot)) == ["1"]
 
 
+@pytest.mark.slow
 async def test_console_and_cli_commands_all_report_a_partition_whose_writes_are_stalled() -> None:
     snapshot = stalled()
     assert (listed_states(snapshot), described_states(snapshot)) == (["1 stalled"], ["writes stalled", "ok"])
@@ -167,6 +172,7 @@ def test_a_topic_that_is_being_deleted_is_neither_offline_nor_stalled() -> None:
     assert (counts["offline"], counts["stalled"]) == (0, 0)
 
 
+@pytest.mark.slow
 async def test_problems_screen_reopens_on_its_first_tab() -> None:
     brokers = (broker(1), broker(2, silent_since=NOW - 20), broker(3))
     async with console(kraft([topic("a", [partition(0, (1, 3))])], brokers=brokers)) as ui:

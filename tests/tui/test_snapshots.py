@@ -23,6 +23,7 @@ ROUNDS: Final = 10
 """More rounds than any layout needs to settle."""
 
 
+@pytest.mark.core
 @pytest.mark.extended(
     only=["kraft_healthy-*", "zookeeper_healthy-*", "kraft_broker_missing-smallest", "production-smallest"]
 )

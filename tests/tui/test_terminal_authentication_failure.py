@@ -6,12 +6,15 @@ import asyncio
 import sys
 from pathlib import Path
 
+import pytest
+
 from tests.adapters.client.connections.authenticating_cluster import Cluster
 from tests.adapters.client.connections.sasl_stubs import PLAIN
 from tests.adapters.client.connections.stub import running
 from tests.support.programs.terminal import Terminal
 
 
+@pytest.mark.slow
 async def test_an_open_console_recovers_after_its_password_file_is_corrected(tmp_path: Path) -> None:
     cluster = Cluster("new", brokers=3)
     file = tmp_path / "client.properties"

@@ -16,6 +16,8 @@ import pytest
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal
 
+pytestmark = pytest.mark.slow
+
 CONSOLE: Final = (sys.executable, "-m", "tests.tui.changing_console", "topics")
 PATHS: Final = f"{ROOT / 'src'}:{ROOT}"
 RESIZES: Final = 100

@@ -25,6 +25,7 @@ def moving() -> Terminal:
     return Terminal(command, env={"PYTHONPATH": PATHS, "COLORTERM": "truecolor"}, keeps_bytes=True)
 
 
+@pytest.mark.slow
 def test_bytes_written_to_the_terminal_stay_within_budget_at_startup_and_per_update(
     moving: Terminal,
 ) -> None:

@@ -20,6 +20,7 @@ def terminal() -> Iterator[Terminal]:
         yield console
 
 
+@pytest.mark.slow
 def test_keys_sent_in_one_burst_take_effect_in_order(terminal: Terminal) -> None:
     terminal.send(b":topic orders\r")
     terminal.wait_for(lambda lines: lines[2].startswith("orders"))

@@ -19,6 +19,7 @@ def missed(seeds: Iterable[int], limits: Callable[[Target], Target]) -> dict[tup
     }
 
 
+@pytest.mark.slow
 def test_each_shape_of_traffic_is_shown_well_in_one_run() -> None:
     assert missed([1], for_one_seed) == {}
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.widgets.doubles import Names, Numbers, TableApp, shown_lines, shown_rows
 
 SIZE = (80, 24)
 BODY = 23
 
 
+@pytest.mark.slow
 async def test_scrolling_a_table_does_not_rebuild_the_rows_that_stay_visible() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -25,6 +28,7 @@ async def test_scrolling_a_table_does_not_rebuild_the_rows_that_stay_visible() -
         assert shown_lines(table)[5].split() == ["topic-5", "7"]
 
 
+@pytest.mark.slow
 async def test_table_of_a_million_rows_reads_only_the_visible_rows() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:

@@ -6,6 +6,8 @@ import re
 import sys
 from pathlib import Path
 
+import pytest
+
 from tests.support.clients.independent import wait_until
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal
@@ -21,6 +23,7 @@ def wait_for_notes(notes: Path, expected: str) -> None:
     )
 
 
+@pytest.mark.slow
 def test_table_update_writes_only_the_changed_row_to_the_terminal(tmp_path: Path) -> None:
     notes = tmp_path / "notes"
     paths = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "COLORTERM": "truecolor"}

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
+import pytest
+
 from ktui.adapters.alerts.causes import is_confirmed_recovered, problem_observations
 from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.cluster.model import CUT_OFF_FAULT, BrokerState, ClusterSnapshot, ReadFailure
@@ -36,6 +38,7 @@ def alerts(seconds: int, snapshot_at: Callable[[int], ClusterSnapshot]) -> list[
     return changes
 
 
+@pytest.mark.slow
 def test_lagging_broker_raises_one_alert_that_resolves_when_all_its_replicas_are_in_sync() -> None:
     changes = alerts(1_000, lambda at: LAGGING if at < 400 else ONE_LAGGING if at < 900 else HEALTHY)
 
@@ -64,6 +67,7 @@ def test_ordinary_broker_restart_raises_no_alert() -> None:
     assert alerts(600, lambda at: DOWN if 10 <= at < 60 else LAGGING if 60 <= at < 300 else HEALTHY) == []
 
 
+@pytest.mark.slow
 def test_repeated_short_outages_of_a_broker_raise_a_single_flapping_alert() -> None:
     changes = alerts(1_500, lambda at: DOWN if at < 1_000 and 10 <= at % 120 < 20 else HEALTHY)
 
@@ -78,12 +82,14 @@ def test_broker_cut_off_from_the_quorum_raises_no_second_alert_when_it_is_fenced
     assert alerts(300, lambda at: stale if at < 100 else fresh) == [(60, "red broker-cut-off:3")]
 
 
+@pytest.mark.slow
 def test_lagging_broker_raises_one_alert_even_if_the_number_of_affected_topics_varies() -> None:
     changes = alerts(600, lambda at: LAGGING if at % 120 >= 110 else ONE_LAGGING)
 
     assert changes == [(410, "amber broker-catching-up:3")]
 
 
+@pytest.mark.slow
 def test_flapping_broker_raises_a_critical_alert_if_writes_are_rejected_during_its_outages() -> None:
     rejecting = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.MISSING})
 

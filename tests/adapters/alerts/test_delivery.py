@@ -72,6 +72,7 @@ class Scenario:
         await AlertSender(receiver, self.book, lambda: None, lambda _: None).deliver()
 
 
+@pytest.mark.slow
 def test_webhook_receives_firing_and_resolved_alerts_in_the_alertmanager_webhook_format(
     hook: Webhook,
 ) -> None:

@@ -90,6 +90,7 @@ def authenticated_name(client: ssl.SSLContext, server: ssl.SSLContext) -> str:
     return str(peer["subject"][0][0][1])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", VARIANTS)
 def test_mtls_authentication_succeeds_with_every_java_keystore_variant(
     name: str, server: ssl.SSLContext
@@ -106,6 +107,7 @@ def test_only_the_leaf_certificate_is_trusted_if_a_keystore_is_used_as_a_trustst
     assert trusted != CA
 
 
+@pytest.mark.slow
 def test_ca_certificate_bundled_with_a_key_in_a_pkcs12_file_is_not_trusted(tmp_path: Path) -> None:
     file = tmp_path / "key.p12"
     client = CERTIFICATES / "client.pem"
@@ -138,6 +140,7 @@ async def test_error_suggests_ssl_keystore_alias_if_the_server_rejects_the_autom
             await opener.open(stub.address, timeout_s=PATIENCE_S)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options",
     [
@@ -244,6 +247,7 @@ def test_pem_truststore_loads_despite_an_unresolvable_truststore_password() -> N
     assert settings("config.providers=file", truststore(STORES / "ca.pem", "${file:/a:b}")).trusted == CA
 
 
+@pytest.mark.slow
 def test_zookeeper_tls_config_loads_java_keystores(server: ssl.SSLContext, tmp_path: Path) -> None:
     (tmp_path / "password").write_text(f"{PASSWORD}\n")
     text = (
@@ -258,6 +262,7 @@ def test_zookeeper_tls_config_loads_java_keystores(server: ssl.SSLContext, tmp_p
         read_zk_text(f"{text}ssl.trustStore.password=x")
 
 
+@pytest.mark.slow
 async def test_schema_registry_and_connect_clients_use_the_java_keystores_from_the_client_config(
     server: ssl.SSLContext,
 ) -> None:
@@ -313,6 +318,7 @@ def test_keystore_key_is_encrypted_in_its_temporary_file_if_memfd_is_unavailable
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.slow
 def test_pem_key_is_encrypted_in_its_temporary_file_if_memfd_is_unavailable(written: list[str]) -> None:
     plain, encrypted = ((CERTIFICATES / name).read_text() for name in ("client.pem", "client-encrypted.pem"))
     create_ssl_context(TlsSettings(identity=Secret(plain + encrypted)))
@@ -344,6 +350,7 @@ def test_private_key_is_loaded_through_an_encrypted_file_if_memfd_create_is_deni
     assert re.findall(r"BEGIN (.*KEY)", "".join(written)) == ["ENCRYPTED PRIVATE KEY"]
 
 
+@pytest.mark.slow
 def test_reading_a_jks_keystore_does_not_import_the_cryptography_package() -> None:
     script = (
         "import sys; from ktui.adapters.authentication import client_properties, tls\n"
@@ -383,6 +390,7 @@ OVER_A_LIMIT: Final = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("message", OVER_A_LIMIT)
 def test_truststore_is_rejected_if_it_exceeds_a_resource_limit_of_the_parser(
     message: str, tmp_path: Path
@@ -391,6 +399,7 @@ def test_truststore_is_rejected_if_it_exceeds_a_resource_limit_of_the_parser(
     assert message in error_of(truststore(tmp_path / "store"))
 
 
+@pytest.mark.slow
 def test_keystore_is_rejected_if_its_total_key_derivation_iterations_exceed_the_limit(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
@@ -439,6 +448,7 @@ def mutations(data: bytes, rng: random.Random, count: int) -> Iterator[bytes]:
         yield bytes(mutated)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["0-*"])
 @pytest.mark.parametrize("name", ["several.jks", "rsa.jks", "trust-open.p12", "openssl"])
 @pytest.mark.parametrize("seed", range(5))

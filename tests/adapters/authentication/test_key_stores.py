@@ -78,6 +78,7 @@ def error_of(directory: Path, data: bytes, role: StorePurpose) -> str:
     return str(raised.value)
 
 
+@pytest.mark.slow
 def test_openssl_command_suggested_for_an_unsupported_truststore_converts_it_to_valid_pem(
     tmp_path: Path,
 ) -> None:

@@ -32,6 +32,7 @@ async def rejections(revoked_after: int, *bursts: Iterable[int]) -> int:
     return attempts - revoked_after
 
 
+@pytest.mark.slow
 async def test_revoking_a_password_during_64_concurrent_logins_causes_at_most_eight_failures() -> None:
     assert max([await rejections(accepted, range(64)) for accepted in range(64)]) == 8
 

@@ -102,6 +102,7 @@ def signature(url: str, secret: str) -> str:
     return hmac.new(key, words.encode(), "sha256").hexdigest()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("aws_credentials")
 @pytest.mark.parametrize("properties", [AS_JAVA, AS_OAUTH])
 async def test_the_msk_iam_token_has_a_valid_aws_signature(properties: str) -> None:
@@ -112,6 +113,7 @@ async def test_the_msk_iam_token_has_a_valid_aws_signature(properties: str) -> N
     assert SECRET not in url
 
 
+@pytest.mark.slow
 async def test_missing_aws_credentials_are_reported() -> None:
     node = stub()
     async with running(node):

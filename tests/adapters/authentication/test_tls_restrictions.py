@@ -63,6 +63,7 @@ def negotiated(client: ssl.SSLContext, newest: ssl.TLSVersion = OLD) -> str:
     return f"{ends[1].version()} {ends[1].cipher()}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "newest", "expected"),
     [
@@ -98,6 +99,7 @@ def test_file_that_is_no_revocation_list_is_rejected(name: str) -> None:
         create_ssl_context(parse_security(f"{TLS}ssl.crl.location={name}", "file").tls)
 
 
+@pytest.mark.slow
 def test_restrictions_for_brokers_do_not_apply_to_https() -> None:
     target = ConnectionConfig(security=parse_security(f"{TLS}ssl.crl.location=revoked.pem", "file"))
     context = create_https_context(target.registry_trust("https://127.0.0.1"))
@@ -105,6 +107,7 @@ def test_restrictions_for_brokers_do_not_apply_to_https() -> None:
     assert negotiated(context) != "refused"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["zookeeper.ssl.enabled.protocols", "ssl.enabledProtocols"])
 def test_zookeeper_restrictions_apply(name: str) -> None:
     tls = read_zk_text(f"zookeeper.ssl.truststore.location=ca.pem\n{name}=TLSv1.3").tls

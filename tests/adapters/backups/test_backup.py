@@ -87,6 +87,7 @@ def before_fetches(cluster: TwoBrokerCluster, action: Callable[[], Any], count: 
     cluster.on_next_fetch = act
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("updates", [1, 3])
 async def test_backup_holds_a_key_that_is_updated_and_compacted_while_it_runs(cluster, path, updates) -> None:
     (log,) = cluster.topics["orders"]
@@ -97,6 +98,7 @@ async def test_backup_holds_a_key_that_is_updated_and_compacted_while_it_runs(cl
     assert (await verify_backup(path)).header.partitions[0].end == log.high_watermark
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("has_hole", "saved"), [(False, 3), (True, 5)])
 async def test_backup_of_a_busy_topic_takes_at_most_one_more_pass(cluster, path, has_hole, saved) -> None:
     (log,) = cluster.topics["orders"]
@@ -109,6 +111,7 @@ async def test_backup_of_a_busy_topic_takes_at_most_one_more_pass(cluster, path,
     assert (result.is_complete, len(await values(result))) == (True, saved)
 
 
+@pytest.mark.slow
 async def test_backup_is_incomplete_if_compaction_keeps_outrunning_it(cluster, path) -> None:
     (log,) = cluster.topics["orders"]
     before_fetches(cluster, lambda: compact_unread(log, b"key", b"new"), 100)
@@ -117,6 +120,7 @@ async def test_backup_is_incomplete_if_compaction_keeps_outrunning_it(cluster, p
     assert "keys may be missing" in result.trailer.gaps[0].reason
 
 
+@pytest.mark.slow
 async def test_backup_is_complete_even_if_compaction_removed_the_last_offsets_of_each_partition(
     cluster: TwoBrokerCluster, path: Path
 ) -> None:
@@ -237,6 +241,7 @@ async def test_backup_fails_if_a_record_exceeds_the_line_size_limit_of_the_file_
     assert files(path) == [path.name]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("new_values", [[], [b"x", b"y", b"z"]])
 async def test_backup_fails_if_the_topic_is_recreated_midway_on_a_cluster_without_topic_ids(
     cluster: TwoBrokerCluster, path: Path, new_values: list[bytes]
@@ -253,6 +258,7 @@ async def test_backup_fails_if_the_topic_is_recreated_midway_on_a_cluster_withou
     assert files(path) == [path.name]
 
 
+@pytest.mark.slow
 async def test_newer_group_offsets_can_be_merged_into_a_finished_backup(
     cluster: TwoBrokerCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -267,6 +273,7 @@ async def test_newer_group_offsets_can_be_merged_into_a_finished_backup(
     assert await values(result) == [b"a", b"b", b"c"]
 
 
+@pytest.mark.slow
 async def test_backup_keeps_the_records_read_before_the_topic_was_deleted(
     cluster: TwoBrokerCluster, path: Path
 ) -> None:
@@ -283,6 +290,7 @@ async def test_backup_keeps_the_records_read_before_the_topic_was_deleted(
     assert await values(result) == [b"a"] * 16
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("has_plain_record", "needs_open", "is_complete"),
     [(False, False, True), (True, False, False), (False, True, False)],

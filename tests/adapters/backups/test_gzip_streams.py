@@ -34,6 +34,7 @@ def content_or_none(open_stream: Callable[[BinaryIO], io.BufferedIOBase], data: 
         return None
 
 
+@pytest.mark.slow
 def test_pieces_form_one_gzip_member_whose_end_can_be_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(gzip_writer, "_PIECE_BYTES", 50)
     for seed in range(50):
@@ -51,6 +52,7 @@ def test_the_stored_size_wraps_around_at_4_gib() -> None:
     assert GzipState(size=2**32 - 1).end_with(b"abc")[-4:] == (2).to_bytes(4, "little")
 
 
+@pytest.mark.slow
 def test_reader_accepts_and_rejects_the_same_files_as_the_gzip_module(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

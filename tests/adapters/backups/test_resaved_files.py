@@ -79,6 +79,7 @@ def test_suggested_repair_command_makes_a_recompressed_or_reformatted_backup_rea
     assert asyncio.run(verify_backup(next(tmp_path.glob("repaired*")))).record_count == 4
 
 
+@pytest.mark.slow
 def test_suggested_repair_command_does_not_overwrite_the_original_backup(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -91,6 +92,7 @@ def test_suggested_repair_command_does_not_overwrite_the_original_backup(
     assert path.read_bytes() == data
 
 
+@pytest.mark.slow
 def test_backup_verification_rejects_a_directory_or_a_topic_definition_file(
     tmp_path: Path,
 ) -> None:

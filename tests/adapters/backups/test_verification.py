@@ -54,6 +54,7 @@ async def test_backup_verification_accepts_a_decompressed_file_and_unknown_field
     assert (await verify_backup(path)).record_count == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_compressed", [True, False])
 async def test_backup_verification_rejects_a_truncated_or_corrupted_file(
     tmp_path: Path, is_compressed: bool
@@ -96,6 +97,7 @@ async def test_backup_verification_rejects_invalid_content_despite_a_valid_check
         await verify_backup(write_backup(tmp_path / "file", records, **fields))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lines_before", [0, 2])
 async def test_backup_verification_rejects_a_1_gib_line_without_loading_it_into_memory(
     tmp_path: Path, lines_before: int

@@ -33,6 +33,7 @@ def killed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return root
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", EXAMPLES)
 @pytest.mark.parametrize("step", STEPS)
 def test_audit_log_shows_the_attempted_change_even_if_ktui_is_killed_midway(

@@ -39,6 +39,7 @@ async def test_plan_refuses_a_directory_that_cannot_hold_the_backup(
     assert [each.guard for each in plan.refusals] == [GuardName.BACKUP] * bool(fault)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_backup", [True, False])
 def test_outcome_reports_the_backup_in_its_private_directory(tmp_path, monkeypatch, has_backup) -> None:
     directory = tmp_path / "a" / "b"
@@ -62,6 +63,7 @@ def test_outcome_reports_the_backup_in_its_private_directory(tmp_path, monkeypat
         assert "Backing up orders: 100%" in reports
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [1, 2, 8])
 @pytest.mark.parametrize(("is_only_record", "is_open"), [(True, False), (False, False), (False, True)])
 def test_topic_is_kept_if_a_new_leader_rewrote_just_its_last_record(
@@ -84,6 +86,7 @@ def test_topic_is_kept_if_a_new_leader_rewrote_just_its_last_record(
     assert "orders" in scenario.cluster.topics
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leader", [1, 2, 3])
 def test_topic_is_kept_if_any_leader_has_unreplicated_records(tmp_path, monkeypatch, leader) -> None:
     monkeypatch.chdir(tmp_path)
@@ -95,6 +98,7 @@ def test_topic_is_kept_if_any_leader_has_unreplicated_records(tmp_path, monkeypa
     assert "Partition 1 has records above" in message
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("broker", range(2, 6))
 def test_topic_is_kept_if_any_one_of_many_replicas_cannot_confirm_it(tmp_path, monkeypatch, broker) -> None:
     async def delete() -> None:
@@ -109,6 +113,7 @@ def test_topic_is_kept_if_any_one_of_many_replicas_cannot_confirm_it(tmp_path, m
         run_virtual(delete(), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("probe_fault", "reason"),
     [
@@ -142,6 +147,7 @@ async def test_backup_that_fails_midway_says_that_no_file_was_kept(tmp_path):
     assert not list(tmp_path.glob("orders*"))
 
 
+@pytest.mark.slow
 def test_addresses_of_a_later_topic_are_checked_too(tmp_path, monkeypatch):
     class FirstOnOneBroker(Forwarded):
         def _describe(self, name):
@@ -162,6 +168,7 @@ def test_addresses_of_a_later_topic_are_checked_too(tmp_path, monkeypatch):
     run_virtual(delete(), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("probe_fault", [None, "slow", "denied"])
 def test_correct_addresses_are_checked_once_and_allow_the_deletion(
     tmp_path, monkeypatch, probe_fault
@@ -177,6 +184,7 @@ def test_correct_addresses_are_checked_once_and_allow_the_deletion(
     run_virtual(delete(), monkeypatch)
 
 
+@pytest.mark.slow
 def test_reused_address_of_a_dead_replica_allows_the_deletion(tmp_path, monkeypatch) -> None:
     async def delete() -> None:
         async with Forwarded().connected() as cluster:
@@ -210,6 +218,7 @@ async def back_up(cluster, directory, inject_fault):
         return await back_up_by_name(BrokerAdmin(cluster.pool), "orders", options, lambda *_: None, topic_id)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stale", [(1,), (1, 2)], ids=str)
 def test_backup_through_a_stale_leader_waits_for_slow_brokers(tmp_path, monkeypatch, stale) -> None:
     def write_to_new_leader(cluster) -> None:
@@ -220,6 +229,7 @@ def test_backup_through_a_stale_leader_waits_for_slow_brokers(tmp_path, monkeypa
     assert (sum(trailer.records), list(trailer.notes)) == (2, [])
 
 
+@pytest.mark.slow
 def test_backup_is_refused_if_slow_brokers_report_a_recreated_topic(tmp_path, monkeypatch) -> None:
     def recreate(cluster) -> None:
         cluster.cut_off(1)
@@ -229,6 +239,7 @@ def test_backup_is_refused_if_slow_brokers_report_a_recreated_topic(tmp_path, mo
         run_virtual(back_up(SlowWitnesses(), tmp_path, recreate), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["hung", "unreachable"])
 def test_backup_has_a_note_if_no_other_broker_responds(tmp_path, monkeypatch, fault) -> None:
     def silence(cluster) -> None:
@@ -239,6 +250,7 @@ def test_backup_has_a_note_if_no_other_broker_responds(tmp_path, monkeypatch, fa
     assert any("may be stale" in note for note in trailer.notes)
 
 
+@pytest.mark.slow
 def test_new_topic_is_backed_up_although_two_stale_brokers_deny_it(tmp_path, monkeypatch) -> None:
     async def run():
         async with SlowWitnesses().connected() as cluster:
@@ -252,6 +264,7 @@ def test_new_topic_is_backed_up_although_two_stale_brokers_deny_it(tmp_path, mon
     assert sum(run_virtual(run(), monkeypatch).trailer.records) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stale", [(1,), (1, 2)], ids=str)
 def test_deletion_without_a_backup_notices_a_write_behind_a_stale_leader(monkeypatch, stale) -> None:
     async def delete() -> None:
@@ -268,6 +281,7 @@ def test_deletion_without_a_backup_notices_a_write_behind_a_stale_leader(monkeyp
         run_virtual(delete(), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["hung", "unreachable"])
 def test_topic_whose_leader_was_already_lost_in_the_plan_is_deleted(monkeypatch, fault) -> None:
     async def delete() -> None:

@@ -101,6 +101,7 @@ async def test_topic_creation_plan_says_which_values_come_from_the_cluster_defau
     assert any("min.insync.replicas was not checked" in warning for warning in plan.warnings)
 
 
+@pytest.mark.slow
 async def test_create_topic_waits_until_every_partition_has_a_leader(
     cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
@@ -122,6 +123,7 @@ async def test_create_topic_waits_until_every_partition_has_a_leader(
     assert phases(paths) == [("intent", None), ("result", "done")]
 
 
+@pytest.mark.slow
 async def test_create_topic_is_incomplete_while_a_partition_has_no_leader(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -154,6 +156,7 @@ async def test_create_topic_succeeds_without_describe_permission(
         await operator.apply(plan)
 
 
+@pytest.mark.slow
 async def test_outcome_mentions_if_a_topic_change_has_not_yet_reached_all_brokers(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -326,6 +329,7 @@ async def test_create_topic_is_refused_if_the_audit_log_is_unwritable(
     assert cluster.changes == []
 
 
+@pytest.mark.slow
 async def test_topic_is_deleted_by_id_and_its_definition_is_saved(
     cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
@@ -366,6 +370,7 @@ async def test_topic_recreated_after_planning_is_not_deleted(
     assert list(paths.definitions.iterdir()) == []
 
 
+@pytest.mark.slow
 async def test_deletion_succeeds_with_a_notice_if_the_topic_is_immediately_recreated(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -383,6 +388,7 @@ async def test_deletion_succeeds_with_a_notice_if_the_topic_is_immediately_recre
     assert "A new topic named orders" in outcome.notes[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("result", "part"),
     [
@@ -407,6 +413,7 @@ async def test_failed_topic_deletion_explains_the_brokers_error_code(
     assert list(paths.definitions.iterdir()) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mark", [True, None])
 async def test_topic_deletion_is_reported_as_queued_if_a_broker_is_down_in_zookeeper_mode(
     cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths, mark: bool | None
@@ -427,6 +434,7 @@ async def test_topic_deletion_is_reported_as_queued_if_a_broker_is_down_in_zooke
     assert phases(paths)[-1] == ("result", "queued")
 
 
+@pytest.mark.slow
 async def test_zookeeper_topic_deletion_is_done_once_the_delete_topic_znode_is_gone(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -497,6 +505,7 @@ async def test_topic_is_kept_if_its_definition_cannot_be_saved(cluster, operator
     assert (caught.value.guard, topic_changes(cluster)) == (GuardName.SAVE, [])
 
 
+@pytest.mark.slow
 async def test_revert_ignores_the_lock_and_is_not_listed_as_running_work(cluster, operator_of) -> None:
     listed = []
     cluster.on_change = lambda: listed.append(
@@ -545,6 +554,7 @@ async def test_interrupted_work_on_a_topic_is_forgotten_once_the_topic_is_gone(
     assert (attempt.reminder() is None) == is_deleted
 
 
+@pytest.mark.slow
 def test_change_is_not_planned_from_the_broker_list_of_a_stale_broker(monkeypatch) -> None:
     async def plan() -> None:
         async with SimulatedCluster().connected(2) as cluster:

@@ -44,6 +44,7 @@ async def test_create_topic_is_done_if_the_topic_exists_after_a_lost_connection(
     assert outcome.notes[0] not in stages[-1].message
 
 
+@pytest.mark.slow
 async def test_topic_creation_outcome_is_unknown_if_the_topic_is_absent_after_a_lost_connection(
     cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
@@ -56,6 +57,7 @@ async def test_topic_creation_outcome_is_unknown_if_the_topic_is_absent_after_a_
     assert phases(paths)[-1] == ("result", "unknown")
 
 
+@pytest.mark.slow
 async def test_topic_creation_outcome_is_unknown_if_the_partition_count_differs_after_a_disconnect(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -67,6 +69,7 @@ async def test_topic_creation_outcome_is_unknown_if_the_partition_count_differs_
         await operator.apply(plan)
 
 
+@pytest.mark.slow
 async def test_topic_deletion_succeeds_after_a_lost_connection_only_if_the_topic_is_gone(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -94,6 +97,7 @@ async def test_topic_creation_succeeds_if_the_topic_exists_after_a_controller_ti
     assert "did not finish before the request timed out" in outcome.notes[0]
 
 
+@pytest.mark.slow
 async def test_change_is_audited_as_not_sent_if_the_connection_is_refused(
     cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
@@ -117,6 +121,7 @@ async def test_topic_deletion_error_lists_all_required_permissions_if_describe_i
         await operator_of().plan(DeleteTopic("orders"))
 
 
+@pytest.mark.slow
 async def test_saved_topic_definition_is_discarded_if_the_delete_request_was_never_sent(
     cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:

@@ -122,6 +122,7 @@ def test_refusal_names_only_the_nodes_with_an_older_release() -> None:
     assert next(sentences) == f"{nodes[0].name} runs Kafka 4.0."
 
 
+@pytest.mark.slow
 async def test_upgrade_is_finalized_only_once(cluster, executor) -> None:
     assert (await executor.apply(await executor.plan(FinalizeUpgrade("4.4")), typed="4.4")).is_done
     with pytest.raises(NothingToDoError):
@@ -134,6 +135,7 @@ async def test_controller_times_out_before_the_client(cluster) -> None:
     assert request.timeout.total_seconds() == 6
 
 
+@pytest.mark.slow
 async def test_new_broker_does_not_block_the_upgrade(cluster, executor) -> None:
     plan = await executor.plan(FinalizeUpgrade("4.4"))
     cluster.brokers.add(4)

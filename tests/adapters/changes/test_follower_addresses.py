@@ -8,6 +8,8 @@ from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.forwarded_cluster import Forwarded
 from tests.support.virtual_time import run_virtual
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("names", [("orders",), ("first", "orders")])
 def test_topic_is_kept_if_its_followers_addresses_lead_to_the_stale_leader(

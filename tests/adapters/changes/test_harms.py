@@ -84,6 +84,7 @@ def test_confirmed_harm_is_applied_and_audited_and_a_fresh_plan_is_not_measured_
     assert stage.measurements == 0
 
 
+@pytest.mark.slow
 def test_harm_of_a_change_that_always_needs_the_name_needs_a_phrase_that_names_it(stage):
     stage.harms = [OUTAGE]
     plan = asyncio.run(stage.executor.plan(DeleteTopic("orders")))

@@ -107,6 +107,7 @@ async def test_large_records_do_not_leave_the_partitioner_to_one_key_that_fits_b
     await users.assert_placed(crc32)
 
 
+@pytest.mark.slow
 async def test_tombstones_are_evidence_only_if_there_is_no_other(users) -> None:
     users.fill(crc32, value=None)
     await users.assert_placed(crc32)
@@ -136,6 +137,7 @@ async def test_unreadable_compacted_topic_gets_a_note_and_fails_only_with_auto(u
         await users.assert_placed(java, partitioner="auto")
 
 
+@pytest.mark.slow
 async def test_unreachable_leader_does_not_hide_the_partitioner(users) -> None:
     users.fill(crc32)
     users.cluster.unreachable.add(3)

@@ -59,6 +59,7 @@ async def test_later_expired_record_stops_at_its_line(cluster, write) -> None:
     assert not outcome.is_done
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("typed", ["orders", "orders and lose records"])
 async def test_confirmed_harm_is_audited_before_its_record_is_written(cluster, paths, write, typed) -> None:
     audited = []

@@ -116,6 +116,7 @@ async def test_change_succeeds_after_a_lost_connection_if_the_cluster_applied_th
     assert any("Checking whether the change was applied." in message for message in messages)
 
 
+@pytest.mark.slow
 @EVERY
 async def test_change_has_an_unknown_outcome_if_the_connection_is_lost_and_no_effect_is_visible(
     stage: Stage, name: str
@@ -230,6 +231,7 @@ async def test_bulk_deletion_plan_warns_about_topics_that_may_still_have_active_
     assert [text for text in plan.warnings if "writ" in text] == ([f"orders: {warning}"] if warning else [])
 
 
+@pytest.mark.slow
 async def test_bulk_topic_deletion_lists_sizes_with_units(stage: Stage) -> None:
     with_orders(stage.cluster)
     stage.cluster.edit("orders", size=41 << 29)
@@ -237,6 +239,7 @@ async def test_bulk_topic_deletion_lists_sizes_with_units(stage: Stage) -> None:
     assert "   41 GiB   " in plan.facts[0]
 
 
+@pytest.mark.slow
 async def test_bulk_deletion_deletes_nothing_if_one_topic_was_recreated(stage: Stage) -> None:
     with_orders(stage.cluster)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
@@ -340,6 +343,7 @@ async def test_delete_records_warns_about_a_future_time(stage: Stage) -> None:
     assert plan.warnings[0].endswith(" UTC will be deleted. That time is in the future.")
 
 
+@pytest.mark.slow
 async def test_delete_records_shows_the_cutoff_with_its_time_zone(stage: Stage) -> None:
     with_orders(stage.cluster)
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=4, zone=timezone(timedelta(hours=-5))))
@@ -393,6 +397,7 @@ async def test_reassignment_is_reported_as_started_if_ktui_does_not_wait_for_com
     assert "--clear-throttle" in outcome.notes[-1]
 
 
+@pytest.mark.slow
 async def test_bulk_deletion_keeps_a_topics_saved_definition_if_the_topic_may_have_been_deleted(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -420,6 +425,7 @@ async def test_private_key_appears_in_neither_the_outcome_nor_the_audit_log(stag
     assert "MIIEvQ" not in f"{outcome} {stage.paths.audit.read_text()}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("before", [{}, {LEADER_RATE: "1000000"}])
 async def test_throttle_rate_can_be_changed_even_if_the_broker_marks_the_config_as_read_only(
     stage: Stage, before: dict[str, str]

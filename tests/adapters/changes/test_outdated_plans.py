@@ -65,6 +65,7 @@ async def test_offset_may_move_only_to_the_target(tmp_path: Path, offset: int, g
     assert (await refusal(stage, plan), stage.offsets["orders", 0]) == (guard, offset)
 
 
+@pytest.mark.slow
 async def test_offset_that_has_moved_is_not_deleted(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     plan = await stage.plan(DeleteGroupOffsets("billing", ("orders",)))
@@ -72,6 +73,7 @@ async def test_offset_that_has_moved_is_not_deleted(tmp_path: Path) -> None:
     assert (await refusal(stage, plan), stage.offsets["orders", 0]) == (GuardName.OUTDATED, 9)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("offset", "guard"), [(2, GuardName.OUTDATED), (0, None)])
 async def test_share_group_is_compared_by_its_stored_offset(
     tmp_path: Path, offset: int, guard: object
@@ -85,6 +87,7 @@ async def test_share_group_is_compared_by_its_stored_offset(
     assert (await refusal(stage, plan), stage.offsets["orders", 0]) == (guard, offset if guard else 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("key", "guard"), [("retention.ms", GuardName.OUTDATED), ("segment.ms", None)])
 async def test_one_outdated_topic_stops_a_bulk_config_change(tmp_path: Path, key: str, guard: object) -> None:
     stage = Stage(tmp_path)
@@ -101,6 +104,7 @@ def test_refusal_does_not_deny_the_earlier_changes_of_its_command() -> None:
     assert "Nothing was changed" not in str(outdated_plan_error("the second topic has received records"))
 
 
+@pytest.mark.slow
 async def test_hidden_value_does_not_outdate_a_plan(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     stage.cluster.broker_configs |= {"1": {"sasl.password": "old"}}
@@ -109,6 +113,7 @@ async def test_hidden_value_does_not_outdate_a_plan(tmp_path: Path) -> None:
     assert (await refusal(stage, plan), brokers["1"]) == (None, {"sasl.password": "new"})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", ["2.4", "2.8", "3.9"])
 @pytest.mark.parametrize(("age_s", "refusals"), [(0, 0), (59, 0), (61, 1), (300_000, 1), (-3_600, 1)])
 async def test_writes_refuse_a_deletion_only_until_a_plan_shows_them(
@@ -144,6 +149,7 @@ async def test_new_records_are_noticed_whatever_else_the_plan_found(tmp_path: Pa
     assert await refusal(stage, plan) is GuardName.OUTDATED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("age_s", "is_shown"), [(590, True), (610, False)])
 async def test_writes_that_refused_a_deletion_are_forgotten(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, age_s: int, is_shown: bool
@@ -158,6 +164,7 @@ async def test_writes_that_refused_a_deletion_are_forgotten(
     assert any(write_warnings((await stage.plan(DeleteTopic("orders"))).impact, later)) == is_shown
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("was_active", "guard"), [(False, GuardName.OUTDATED), (True, None)])
 async def test_consumer_outdates_a_deletion_only_if_the_plan_showed_none(
     tmp_path: Path, guard: object, *, was_active: bool
@@ -169,6 +176,7 @@ async def test_consumer_outdates_a_deletion_only_if_the_plan_showed_none(
     assert (await refusal(stage, plan), "orders" in stage.cluster.topics) == (guard, guard is not None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("group", ["billing", "flink"])
 async def test_commit_without_membership_outdates_a_deletion(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, group: str
@@ -180,6 +188,7 @@ async def test_commit_without_membership_outdates_a_deletion(
     assert (await refusal(stage, plan), "orders" in stage.cluster.topics) == (GuardName.OUTDATED, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("old", "new", "guard"), [(9, 4, GuardName.OUTDATED), (9, 5, None), (3, 4, None)])
 async def test_only_groups_that_the_plan_named_may_lose_records(
     tmp_path: Path, old: int, new: int, guard: object
@@ -253,6 +262,7 @@ def dispute(stage: Stage) -> None:
     stage.cluster.edit("orders", 1, leader_epoch=1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("age_s", [0, 10**6])
 @pytest.mark.parametrize(
     "change",
@@ -274,6 +284,7 @@ async def test_dispute_during_the_prompt_saves_the_records(
     assert (refused.value.name, stage.cluster.changes) == ("METADATA_DISPUTED", [])
 
 
+@pytest.mark.slow
 async def test_lasting_dispute_has_an_audited_override(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     dispute(stage)
@@ -325,6 +336,7 @@ async def test_definition_of_a_moving_topic_has_its_target_replicas(tmp_path: Pa
     assert [one.definitions[0].replicas for one in (plan, refreshed)] == [((2,),)] * 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("end", "guard"), [(None, None), (0, None), (1, GuardName.OUTDATED)])
 async def test_offline_topic_is_deleted_unless_it_returns_with_records(tmp_path: Path, end, guard) -> None:
     stage = Stage(tmp_path)
@@ -348,6 +360,7 @@ async def test_mandatory_fact_of_a_draft_is_verified_without_a_prompt(tmp_path: 
         await stage.operator.apply(plan, typed="orders")
 
 
+@pytest.mark.slow
 async def test_saved_definition_has_the_changes_made_during_the_prompt(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     plan = await stage.plan(DeleteTopic("orders"))
@@ -356,6 +369,7 @@ async def test_saved_definition_has_the_changes_made_during_the_prompt(tmp_path:
     assert load_definition(outcome.saved_to[0]).configs == {"segment.ms": "7"}
 
 
+@pytest.mark.slow
 async def test_reset_to_earliest_follows_the_log_start(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     cluster = stage.cluster
@@ -365,6 +379,7 @@ async def test_reset_to_earliest_follows_the_log_start(tmp_path: Path) -> None:
     assert {move["after"] for move in stage.audited["moves"]} == {6}
 
 
+@pytest.mark.slow
 async def test_bulk_refusal_names_the_topic_that_is_internal(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     names = ("orders", "others")
@@ -374,6 +389,7 @@ async def test_bulk_refusal_names_the_topic_that_is_internal(tmp_path: Path) -> 
         assert [one.message.split()[0] for one in (await stage.plan(change)).refusals] == ["others"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", [DeleteTopic("orders"), DeleteRecords("orders", 5)])
 async def test_groups_that_go_offline_refuse_a_deletion_once(tmp_path: Path, monkeypatch, change) -> None:
     stage = Stage(tmp_path)

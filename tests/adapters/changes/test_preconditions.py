@@ -206,6 +206,7 @@ def carry_on(review: Review) -> None:
     cluster.users["unrelated"] = {"SCRAM-SHA-256": (8192, OLD)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("age", ["old", "new"])
 @pytest.mark.parametrize("name", OPERATIONS_BY_NAME)
 def test_only_a_violated_precondition_refuses_a_reviewed_plan(name, age, tmp_path, monkeypatch) -> None:

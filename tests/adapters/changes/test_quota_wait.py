@@ -105,12 +105,14 @@ async def test_wait_is_limited_to_a_minute_or_a_typed_timeout(
     assert (refused.value.code, len(requests)) == (THROTTLED, sent)
 
 
+@pytest.mark.slow
 async def test_only_the_throttled_topic_is_resent(cluster, operator_of) -> None:
     requests = throttle(cluster, ApiKey.DELETE_TOPICS, {"others": [5]})
     outcome = await apply(operator_of(), DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert (outcome.is_done, requests, cluster.topics) == (True, ["orders", "others", "others"], {})
 
 
+@pytest.mark.slow
 async def test_cancelled_wait_keeps_the_remaining_topics(cluster, operator_of) -> None:
     cluster.put("third", ((1,),))
     requests = throttle(cluster, ApiKey.DELETE_TOPICS, {"others": [5]})
@@ -161,6 +163,7 @@ async def test_script_notices_a_reassignment_that_starts_during_the_wait(cluster
     assert (refused.value.guard, len(cluster.describe("orders").partitions)) == (GuardName.REASSIGNMENT, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_prompted", [True, False])
 async def test_records_that_arrive_during_the_wait_save_the_topic(cluster, operator_of, is_prompted) -> None:
     change = DeleteTopic("orders", skips_prompt=not is_prompted)
@@ -263,6 +266,7 @@ async def test_policy_gives_a_verdict_only_on_the_real_request(cluster, operator
         await validate_if_possible(executor, plan)
 
 
+@pytest.mark.slow
 async def test_deletion_on_a_compatible_server_is_not_checked_by_a_validation(cluster, operator_of) -> None:
     cluster.mode = Mode.UNKNOWN
     cluster.admin.is_marked_for_deletion = AsyncMock()

@@ -58,6 +58,7 @@ def degrade(cluster: SimulatedCluster, leader: int, isr: tuple[int, ...], **cand
     cluster.intercept(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("field", ["eligible_leader_replicas", "last_known_elr"])
 @pytest.mark.parametrize(
     "change",

@@ -55,6 +55,7 @@ async def test_pattern_that_matches_nothing_refuses_the_others_unless_that_is_al
     assert await matching_topics(executor.admin, ["tmp.*", "Tmp*"], allows_unmatched=True) == NAMES
 
 
+@pytest.mark.slow
 async def test_deletion_shares_its_group_scans_and_spares_a_later_topic(cluster, executor) -> None:
     cluster.groups["billing"] = {("tmp.03", 0): 99}
     requests: Counter[int] = Counter()
@@ -69,6 +70,7 @@ async def test_deletion_shares_its_group_scans_and_spares_a_later_topic(cluster,
     assert requests[ApiKey.LIST_GROUPS] == 2 * len(cluster.brokers)
 
 
+@pytest.mark.slow
 async def test_topic_that_gains_a_consumer_during_a_long_deletion_is_kept(
     cluster, executor, monkeypatch
 ) -> None:
@@ -86,6 +88,7 @@ async def test_topic_that_gains_a_consumer_during_a_long_deletion_is_kept(
     assert "To finish, run: ktui topic delete --match 'tmp.*'" in outcome.notes[-1]
 
 
+@pytest.mark.slow
 async def test_interruption_names_the_deleted_topics_and_the_command_that_finishes(
     cluster, executor, monkeypatch
 ) -> None:
@@ -136,6 +139,7 @@ async def test_each_batch_of_a_config_change_is_checked_again(
     assert outcome.is_done or outcome.notes[0].startswith("The next batch was not applied: ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("patterns", [("*",), ("tmp.*", "**")])
 async def test_bare_wildcard_is_not_confirmed_by_the_count_alone(cluster, executor, patterns) -> None:
     plan = await executor.plan(replace(DELETION, patterns=patterns))
@@ -145,6 +149,7 @@ async def test_bare_wildcard_is_not_confirmed_by_the_count_alone(cluster, execut
     assert set(NAMES) <= set(cluster.topics)
 
 
+@pytest.mark.slow
 async def test_deletion_stops_after_a_batch_in_which_every_topic_fails(
     cluster, executor, monkeypatch
 ) -> None:

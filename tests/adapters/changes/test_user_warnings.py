@@ -143,6 +143,7 @@ async def test_plan_guesses_the_owning_streams_application_from_the_name_of_a_ch
     assert "changelog of Kafka Streams application billing (a guess" in await stage.warnings(change)
 
 
+@pytest.mark.slow
 async def test_deletion_plan_finds_the_owner_of_a_changelog_topic_in_a_streams_groups_topology(
     stage: Stage,
 ) -> None:
@@ -161,6 +162,7 @@ async def test_offset_reset_plan_warns_if_the_group_keeps_streams_state_in_a_cha
     assert f"keeps its state in {CHANGELOG}" in await stage.warnings(REWIND)
 
 
+@pytest.mark.slow
 async def test_offset_reset_plan_warns_that_mirror_checkpoints_may_undo_the_reset(stage: Stage) -> None:
     stage.checkpoint("shipping", 0, 3)
     assert "MirrorMaker" not in await stage.warnings(REWIND)
@@ -177,6 +179,7 @@ async def test_plan_warns_that_mirror_maker_was_not_checked_if_reading_its_check
     assert f"MirrorMaker (cannot read {CHECKPOINTS}: timed out)" in await stage.warnings(change)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_console", [True, False])
 async def test_deletion_plans_for_several_topics_download_the_topic_list_once(
     stage: Stage, operator_of: Make, monkeypatch: pytest.MonkeyPatch, is_console: bool

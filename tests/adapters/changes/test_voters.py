@@ -246,6 +246,7 @@ async def test_voter_removal_error_says_the_quorum_may_have_no_leader_if_describ
         await executor.plan(RemoveVoter(103))
 
 
+@pytest.mark.slow
 def test_voter_that_has_just_died_does_not_count_as_live(cluster, executor, monkeypatch) -> None:
     async def plan_removal() -> list[GuardName]:
         clock = asyncio.get_running_loop().time

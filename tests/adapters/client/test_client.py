@@ -147,6 +147,7 @@ async def test_client_without_retries_reports_a_moved_leader_as_an_error(
         all_values(found)
 
 
+@pytest.mark.slow
 async def test_unresponsive_broker_does_not_delay_client_retries_to_other_brokers(
     cluster: FakeCluster,
 ) -> None:
@@ -411,6 +412,7 @@ async def test_list_groups_is_retried_while_the_coordinator_is_loading(client: K
         await client.on_broker(ApiKey.LIST_GROUPS, 2, Script(REFUSED, "ok"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("elected_after_s", "leaderless"), [(8, ()), (12, (0,))])
 async def test_description_waits_up_to_the_timeout_for_a_leader(
     elected_after_s: float, leaderless: tuple[int, ...]

@@ -376,6 +376,7 @@ def test_read_committed_readers_report_the_open_transaction_that_blocks_a_record
         assert "open transaction" in str(result) or "a transaction is still open" in str(result)
 
 
+@pytest.mark.slow
 @every_reader
 def test_record_readers_do_not_decode_all_compressed_batches_at_once(
     name: str, monkeypatch: pytest.MonkeyPatch
@@ -396,6 +397,7 @@ def test_record_readers_do_not_decode_all_compressed_batches_at_once(
     assert peak < 24 << 20
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(STREAMING))
 @pytest.mark.parametrize(("local_start", "ends"), [(0, True), (10, False)])
 def test_streaming_readers_skip_compacted_offsets_but_wait_for_offsets_in_tiered_storage(

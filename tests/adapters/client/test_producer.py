@@ -299,6 +299,7 @@ def test_producer_does_not_compress_a_large_batch_if_the_size_limit_is_unknown(c
     assert [stored.data[22] & 7 for stored in cluster.kafka.topics["t"][0].batches] == [0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("limits", "smallest", "largest"),
     [

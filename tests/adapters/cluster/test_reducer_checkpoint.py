@@ -16,6 +16,7 @@ DERIVED = {"_served"}
 """Derived from the other fields."""
 
 
+@pytest.mark.slow
 def test_event_timeline_starts_empty_after_the_cluster_state_is_restored_from_a_checkpoint() -> None:
     reducer = TimelineReducer()
     for batch in history(3):
@@ -26,6 +27,7 @@ def test_event_timeline_starts_empty_after_the_cluster_state_is_restored_from_a_
     assert other.timeline.view.since == reducer.snapshot.taken_at
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
 def test_cluster_state_restored_from_a_checkpoint_processes_events_like_the_original(seed: int) -> None:
     batches = list(history(seed))

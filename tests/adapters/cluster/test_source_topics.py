@@ -31,6 +31,7 @@ def test_topic_health_is_not_recomputed_if_only_the_offline_replicas_change() ->
     assert fresh.health.under_replicated == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2))
 def test_incremental_topic_health_counts_match_a_full_recount(seed: int) -> None:
     """After random changes, health, shares and row positions equal those of freshly built

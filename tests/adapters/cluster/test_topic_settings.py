@@ -27,6 +27,7 @@ def test_cleanup_policy_decides_compaction_and_retention(policy: str | None, exp
     assert (settings.is_compacted, settings.has_retention, settings.is_only_compacted) == expected
 
 
+@pytest.mark.slow
 def test_no_other_module_interprets_these_configs() -> None:
     rule = re.compile(
         r'"(compact|delete)" (not )?in |"(remote\.storage|confluent\.tier)\.enable"|\nINTERNAL_TOPICS'

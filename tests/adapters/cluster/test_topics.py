@@ -36,6 +36,7 @@ def test_topic_map_finds_topics_by_name_and_by_position() -> None:
     assert TopicMap().get("a") is None
 
 
+@pytest.mark.slow
 def test_updating_the_topic_map_does_not_copy_chunks_of_unchanged_topics() -> None:
     before = many(10 * CHUNK_SIZE)
     after = before.updated([topic("t000001", 9)], ["t000002"])
@@ -44,6 +45,7 @@ def test_updating_the_topic_map_does_not_copy_chunks_of_unchanged_topics() -> No
     assert after.topic_at(5) is before.get("t000006")
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["0"])
 @pytest.mark.parametrize("seed", range(5))
 def test_topic_map_matches_a_plain_dict_after_any_sequence_of_changes(seed: int) -> None:

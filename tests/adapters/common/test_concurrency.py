@@ -14,6 +14,7 @@ async def test_shielded_task_propagates_results_and_errors() -> None:
         await shielded(asyncio.create_task(asyncio.to_thread(int, "seven")))
 
 
+@pytest.mark.slow
 async def test_shielded_task_logs_no_error_if_it_fails_after_its_caller_is_cancelled(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -15,6 +15,7 @@ from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.tui.text.formats import size
 
 
+@pytest.mark.slow
 def test_formatted_sizes_and_rates_parse_back_to_within_five_percent():
     chance = random.Random(1)
     for amount in (int(10 ** chance.uniform(3.1, 14)) for _ in range(2000)):

@@ -14,6 +14,7 @@ from ktui.adapters.common.gc_tuning import (
 )
 
 
+@pytest.mark.slow
 def test_gc_is_paused_during_a_large_allocation_and_the_new_objects_are_frozen() -> None:
     before = gc.get_freeze_count()
     with freeze_allocations(MIN_OBJECTS_TO_FREEZE):
@@ -28,6 +29,7 @@ def test_a_small_allocation_leaves_gc_enabled() -> None:
         assert gc.isenabled()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("objects", "are_kept"), [(10, False), (2 * MIN_OBJECTS_TO_FREEZE, True)])
 def test_new_objects_are_excluded_from_gc_only_if_there_are_many_of_them(
     objects: int, are_kept: bool
@@ -61,6 +63,7 @@ class Failure:
         self.itself = self
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_steps")
 def test_old_cyclic_garbage_is_eventually_collected() -> None:
     """The garbage of a closed connection has usually survived the young generations."""

@@ -115,6 +115,7 @@ def test_an_unreadable_properties_file_is_reported_with_the_reason(tmp_path: Pat
 CLEAN = (("security.protocol", "SASL_SSL"), ("ssl.key.password", "a=b:c #1"), ("empty", ""), ("name", "grün"))
 
 
+@pytest.mark.slow
 def test_properties_are_parsed_identically_regardless_of_encoding_and_line_endings(tmp_path: Path) -> None:
     chance = random.Random(11)
     file = tmp_path / "client.properties"

@@ -100,6 +100,7 @@ def flatten_some(rng: random.Random, content: dict) -> dict:
     return flat
 
 
+@pytest.mark.slow
 def test_neither_flattening_a_record_nor_widening_a_mask_reveals_a_value() -> None:
     rng = random.Random(3)
     numbers = itertools.count()

@@ -3,8 +3,12 @@ from __future__ import annotations
 import subprocess
 import sys
 
+import pytest
+
 from ktui.adapters.common.relaunch import module_command
 from tests.support.programs.terminal import ROOT
+
+pytestmark = pytest.mark.slow
 
 
 def test_new_process_has_the_parents_modules_but_not_those_of_the_working_directory(tmp_path, monkeypatch):

@@ -57,6 +57,7 @@ async def test_connectors_of_all_connect_clusters_are_listed_with_their_cluster_
     }
 
 
+@pytest.mark.slow
 async def test_connectors_are_listed_once_if_two_urls_belong_to_the_same_connect_cluster(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
@@ -137,6 +138,7 @@ async def test_connectors_of_other_clusters_are_listed_if_one_connect_worker_fai
         await list_all_connectors(create_workers(target(*two)))
 
 
+@pytest.mark.slow
 async def test_connector_lookup_fails_if_the_name_is_unknown_or_exists_in_two_connect_clusters(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
@@ -154,6 +156,7 @@ async def test_connector_lookup_fails_if_the_name_is_unknown_or_exists_in_two_co
         await find_connector_worker(workers, "nope")
 
 
+@pytest.mark.slow
 async def test_polling_of_other_connect_clusters_continues_while_one_worker_hangs(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
@@ -170,6 +173,7 @@ async def test_polling_of_other_connect_clusters_continues_while_one_worker_hang
     assert str(seen[-1].reason).startswith(f"{two[0].url} did not respond")
 
 
+@pytest.mark.slow
 async def test_connect_worker_certificate_is_verified_with_the_truststore_in_client_properties(
     tmp_path: Path,
 ) -> None:

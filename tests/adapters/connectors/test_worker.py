@@ -90,6 +90,7 @@ async def test_connector_secrets_are_masked_in_both_the_config_and_the_stack_tra
     assert summarize_trace(found.tasks[0].trace) == "no *** orders (LoginException)"
 
 
+@pytest.mark.slow
 def test_masking_a_long_connector_stack_trace_is_fast_and_hides_only_secrets() -> None:
     """A search that restarts at each character would take hours on this word."""
     trace = f"{'a' * 1_000_000} password = 'hunter 2' tasks=3 token=hunter3"

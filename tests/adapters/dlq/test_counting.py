@@ -91,6 +91,7 @@ async def test_open_transaction_makes_the_dead_letter_count_incomplete_until_it_
     assert (found.records, found.is_complete) == (5, True)
 
 
+@pytest.mark.slow
 async def test_counting_dead_letters_does_not_decompress_all_partitions_at_once() -> None:
     """Each of the 24 partitions has one batch that decompresses to 4 MB."""
     cluster = TwoBrokerCluster()

@@ -36,6 +36,7 @@ INCIDENTS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("incident", INCIDENTS)
 @pytest.mark.parametrize("is_restart", [False, True])
 def test_problem_continues_after_eviction_or_a_restart(monkeypatch, incident: str, is_restart: bool) -> None:
@@ -54,6 +55,7 @@ def test_problem_continues_after_eviction_or_a_restart(monkeypatch, incident: st
     assert "slow" in incident or after.since == pytest.approx(before.since)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("away_s", [270, 340, 3_000])
 def test_consumer_that_returns_is_no_problem_while_it_catches_up(monkeypatch, away_s: int) -> None:
     back_at = 300 + away_s
@@ -184,6 +186,7 @@ def test_lag_timeline_survives_a_coordinator_move_but_not_a_deletion(absent_s: i
     assert bool(ledger.of("g").lags) is is_kept
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("per_s", "is_slow"), [(5, True), (15, False), (30, False)])
 def test_restarted_consumer_is_judged_by_its_speed_since_the_restart(monkeypatch, per_s, is_slow) -> None:
     group = WatchedGroup(

@@ -54,6 +54,7 @@ async def test_batch_is_fetched_once_for_all_groups_and_polls() -> None:
     assert len(polled.fetched_offsets) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(8))
 async def test_shared_batches_give_the_records_that_were_written(seed: int) -> None:
     rng = random.Random(seed)

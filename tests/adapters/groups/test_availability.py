@@ -60,6 +60,7 @@ def test_group_health_is_unknown_while_an_offsets_partition_is_offline() -> None
         assert ("groups" in found.not_known) is is_unknown
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cause", ["failed disk", "missing broker", "missing broker, hidden topic"])
 async def test_group_stays_listed_as_stale_while_its_offsets_partition_is_offline(
     monkeypatch: pytest.MonkeyPatch, cause: str

@@ -26,6 +26,7 @@ def profiler(monkeypatch: pytest.MonkeyPatch) -> LoopSliceProfiler:
     return LoopSliceProfiler(monkeypatch)
 
 
+@pytest.mark.slow
 async def test_reading_the_lag_of_a_large_group_yields_to_the_event_loop(profiler: LoopSliceProfiler) -> None:
     with profiler.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, profiler)

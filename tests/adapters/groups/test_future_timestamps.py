@@ -34,6 +34,7 @@ def test_stuck_group_is_detected_despite_future_timestamps(monkeypatch: pytest.M
     assert [one.kind for one in problems] == [ProblemKind.GROUP_STUCK]
 
 
+@pytest.mark.slow
 def test_group_with_an_hour_of_lag_is_reported_despite_future_timestamps(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

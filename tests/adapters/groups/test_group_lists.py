@@ -118,6 +118,7 @@ def test_broker_failure_during_a_group_list_merge_loses_no_groups(
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("error", [0, ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS])
 def test_group_that_no_broker_lists_keeps_its_lag_unless_its_coordinator_confirms_the_deletion(
     monkeypatch: pytest.MonkeyPatch, error: int

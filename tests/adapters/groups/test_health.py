@@ -95,6 +95,7 @@ def test_group_that_commits_every_50_seconds_is_not_reported_as_a_problem(
     assert not any(problems for _, problems in group.watch(1_800.0, phase))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_log", [False, True])
 @pytest.mark.parametrize("pause_s", [120, 300])
 def test_a_group_that_commits_every_few_minutes_is_not_stuck(
@@ -109,6 +110,7 @@ def test_a_group_that_commits_every_few_minutes_is_not_stuck(
         assert group.detail.status not in (LagStatus.STALLED, LagStatus.WARNING)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("phase", [40, 100, 160, 220])
 def test_group_with_infrequent_commits_is_not_stuck_when_the_offsets_log_history_is_short(
     monkeypatch: pytest.MonkeyPatch, phase: int
@@ -120,6 +122,7 @@ def test_group_with_infrequent_commits_is_not_stuck_when_the_offsets_log_history
     assert not any(problems for _, problems in group.watch(1_200.0))
 
 
+@pytest.mark.slow
 def test_commit_history_is_read_only_once_for_a_group_that_commits_every_five_minutes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -145,6 +148,7 @@ def test_one_off_status_check_detects_a_stuck_group_that_used_to_commit_frequent
     assert (problem.kind, problem.since, is_known) == (ProblemKind.GROUP_STUCK, 100_100, True)
 
 
+@pytest.mark.slow
 def test_status_of_a_slow_group_that_stops_goes_from_warning_to_unknown_to_stalled(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -167,6 +171,7 @@ def test_slow_group_gets_a_warning_once_it_is_five_minutes_behind(monkeypatch: p
     assert all(late)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("phase", PHASES)
 def test_small_dips_in_lag_do_not_clear_the_warning_for_a_group_that_is_an_hour_behind(
     monkeypatch: pytest.MonkeyPatch, phase: float
@@ -185,6 +190,7 @@ def test_one_off_status_check_reports_lag_unless_the_group_is_catching_up_quickl
     assert ([one.kind for one in problems], is_known) == (kinds, True)
 
 
+@pytest.mark.slow
 def test_long_consumer_stall_does_not_delay_the_detection_of_the_next_stall(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -194,6 +200,7 @@ def test_long_consumer_stall_does_not_delay_the_detection_of_the_next_stall(
     assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
 
 
+@pytest.mark.slow
 def test_group_that_commits_once_after_a_long_stall_is_reported_as_stuck_ten_minutes_later(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -202,6 +209,7 @@ def test_group_that_commits_once_after_a_long_stall_is_reported_as_stuck_ten_min
     assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
 
 
+@pytest.mark.slow
 def test_lagging_group_that_catches_up_is_not_reported_as_a_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(
         monkeypatch, lambda at: min(end_at(at), end_at(-1_800) + round(2 * PER_S * (at // 5 * 5)))
@@ -209,6 +217,7 @@ def test_lagging_group_that_catches_up_is_not_reported_as_a_problem(monkeypatch:
     assert not any(problems for at, problems in group.watch(1_900.0) if at > 100)
 
 
+@pytest.mark.slow
 def test_group_with_crash_looping_members_is_stuck_until_it_makes_progress(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -224,6 +233,7 @@ def test_group_with_crash_looping_members_is_stuck_until_it_makes_progress(
     assert not any(problems for at, problems in observed if at > 1_530)
 
 
+@pytest.mark.slow
 def test_group_never_seen_with_members_gets_an_informational_note_after_five_minutes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -79,6 +79,7 @@ def group(monkeypatch: pytest.MonkeyPatch) -> Group:
     return Group(monkeypatch)
 
 
+@pytest.mark.slow
 def test_consumer_that_always_commits_one_offset_short_gets_only_a_notice(
     group: Group,
 ) -> None:
@@ -90,6 +91,7 @@ def test_consumer_that_always_commits_one_offset_short_gets_only_a_notice(
     assert group.ever == NOTE
 
 
+@pytest.mark.slow
 def test_consumer_with_off_by_one_commits_is_reported_as_stuck_once_it_stops_advancing(
     group: Group,
 ) -> None:
@@ -98,6 +100,7 @@ def test_consumer_with_off_by_one_commits_is_reported_as_stuck_once_it_stops_adv
     assert group.stay(600, [(4, 6), (4, 5)]) == NOTE | STUCK
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("committed_s", "expected"), [(1, NOTE), (-60, STUCK)])
 def test_lag_of_one_is_only_a_notice_if_the_group_committed_after_the_last_record_was_written(
     group: Group, committed_s: int, expected: set[tuple[str, str]]
@@ -110,6 +113,7 @@ def test_lag_of_one_is_only_a_notice_if_the_group_committed_after_the_last_recor
     assert group.ever == expected | ({("group-behind", "note")} if expected == STUCK else set())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("before", "after"),
     [([(4, 4)], [(4, 5)]), ([(4, 4)] * 3, [(4, 5)] * 3), ([(0, 5)] * 3, [(4, 5), (4, 5), (5, 5)])],
@@ -122,6 +126,7 @@ def test_a_group_that_is_stuck_on_its_last_record_is_critical(
     assert group.stay(600, after) == STUCK
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("then", "expected"), [((5, 6), NOTE), ((4, 6), STUCK), ((5, 5), set())])
 def test_lag_of_one_warning_is_cleared_or_reclassified_when_the_offsets_change(
     group: Group, then: tuple[int, int], expected: set[tuple[str, str]]
@@ -130,6 +135,7 @@ def test_lag_of_one_warning_is_cleared_or_reclassified_when_the_offsets_change(
     assert group.stay(600, [then]) == expected
 
 
+@pytest.mark.slow
 def test_stuck_group_that_skips_a_record_is_not_mistaken_for_an_off_by_one_committer(group: Group) -> None:
     group.stay(5, [(4, 4)])
     group.stay(300, [(4, 5)])

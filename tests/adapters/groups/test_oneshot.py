@@ -95,6 +95,7 @@ async def test_group_is_reported_as_missing_only_if_a_second_listing_lacks_it_to
         await pool.close()
 
 
+@pytest.mark.slow
 async def test_committed_offsets_are_still_polled_while_the_histories_of_many_groups_are_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -45,6 +45,7 @@ def names(first: int, count: int) -> list[str]:
     return [f"group-{number:05d}" for number in range(first, first + count)]
 
 
+@pytest.mark.slow
 async def test_first_read_continues_from_the_list_to_a_limited_number_of_groups() -> None:
     one = Coordinator(names(0, 150))
     two = Coordinator(names(150, 150))
@@ -54,6 +55,7 @@ async def test_first_read_continues_from_the_list_to_a_limited_number_of_groups(
         assert len({*one.fetched, *two.fetched}) == 200
 
 
+@pytest.mark.slow
 async def test_group_poller_describes_only_the_visible_groups() -> None:
     one = Coordinator(names(0, 5_000))
     two = Coordinator(names(5_000, 5_000))
@@ -78,6 +80,7 @@ async def test_group_poller_describes_only_the_visible_groups() -> None:
         assert set(one.described.values()) == set(two.described.values()) == {1}
 
 
+@pytest.mark.slow
 async def test_group_poller_publishes_the_group_list_and_then_the_lag_of_each_group() -> None:
     snapshots: list[GroupsSnapshot] = []
     async with watching(
@@ -116,6 +119,7 @@ async def test_groups_are_listed_again_as_soon_as_the_cluster_is_reachable(monke
         await until(lambda: coordinator.keys() == [LIST, LIST])
 
 
+@pytest.mark.slow
 async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -151,6 +155,7 @@ async def test_group_keeps_its_last_known_lag_after_a_not_coordinator_error() ->
         assert (watch.view.details["g"].lag, watch.view.details["g"].reason) == (LAG, None)
 
 
+@pytest.mark.slow
 async def test_group_stays_listed_while_its_coordinator_changes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -177,6 +182,7 @@ async def test_group_stays_listed_while_its_coordinator_changes(
         assert [view for view in snapshots if "g" not in view.by_name or "g" not in view.details] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("most_partitions", [5_000, 9])
 async def test_off_screen_groups_are_polled_in_the_background(
     monkeypatch: pytest.MonkeyPatch, most_partitions: int
@@ -201,6 +207,7 @@ async def test_off_screen_groups_are_polled_in_the_background(
         assert api_keys.count(LIST_OFFSETS) == (6 if most_partitions > 9 else 84)
 
 
+@pytest.mark.slow
 async def test_stalled_off_screen_group_is_described_only_if_it_has_members(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -241,6 +248,7 @@ async def test_lag_is_unknown_while_a_leader_returns_no_end_offsets(
         await until(lambda: watch.view.details["g"].lag is None)
 
 
+@pytest.mark.slow
 async def test_the_consumers_of_a_topic_are_found_among_many_groups() -> None:
     readers = frozenset(names(150, 3))
     one = Coordinator(names(0, 250), readers=readers)
@@ -256,6 +264,7 @@ async def test_the_consumers_of_a_topic_are_found_among_many_groups() -> None:
         await until(lambda: watch.view.readers is None)
 
 
+@pytest.mark.slow
 async def test_group_reader_returns_the_groups_of_all_reachable_coordinators_and_their_lag() -> None:
     readers = frozenset(names(1, 2))
     one = Coordinator(names(0, 3), readers=readers)
@@ -315,6 +324,7 @@ async def test_streams_member_assignment_omits_partitions_that_do_not_exist() ->
     assert seen.members[0].assigned == {TOPIC: (0, 1, 2), "unseen": (0, 1, 2, 3, 4)}
 
 
+@pytest.mark.slow
 async def test_groups_of_different_coordinators_share_their_list_offsets_requests(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -332,6 +342,7 @@ async def test_groups_of_different_coordinators_share_their_list_offsets_request
     assert coordinators[0].keys().count(LIST_OFFSETS) == 2  # end and start offsets
 
 
+@pytest.mark.slow
 async def test_group_poll_results_are_published_without_waiting_for_a_hung_coordinator(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -362,6 +373,7 @@ async def test_background_poll_describes_a_stable_group_only_if_it_has_no_commit
         assert coordinator.described["committed"] == 0
 
 
+@pytest.mark.slow
 async def test_background_polls_continue_while_a_fetch_waits(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(schedule, "START_S", 0.0)
     monkeypatch.setattr(lag, "MIN_WINDOW_S", 0.05)

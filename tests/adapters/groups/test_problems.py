@@ -142,6 +142,7 @@ def test_one_off_check_reports_unknown_health_if_the_time_lag_is_only_a_lower_bo
     assert not is_known(view(group, watched_s=40.0))
 
 
+@pytest.mark.slow
 def test_problem_detection_rechecks_only_the_groups_that_changed() -> None:
     """This holds even while all groups are stuck and a broker is down."""
     details = [detail(f"group-{number:04}", *map(part, range(10))) for number in range(1_000)]

@@ -13,6 +13,8 @@ from ktui.adapters.problems.model import ProblemKind, Severity
 from tests.adapters.groups.watched_group import Members, WatchedGroup, end_at
 from tests.support.seeds import chosen_seed
 
+pytestmark = pytest.mark.slow
+
 SEEDS = [1_000 * chosen_seed() + number for number in range(20)]
 FAULT_AT = 200
 

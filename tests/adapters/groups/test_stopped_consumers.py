@@ -46,6 +46,7 @@ def kinds(group: GroupDetail) -> list[tuple[ProblemKind, Severity]]:
     return [(one.kind, one.severity) for one in found(group)]
 
 
+@pytest.mark.slow
 def test_group_becomes_critical_five_minutes_after_all_its_consumers_crash(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -63,6 +64,7 @@ def test_group_becomes_critical_five_minutes_after_all_its_consumers_crash(
     } == {(("group g has no consumers", Severity.RED, 100_080),)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("poll_limit_s", [120, 240, 300])
 def test_hung_consumer_stays_critical_when_the_poll_limit_removes_it(monkeypatch, poll_limit_s) -> None:
     group = WatchedGroup(
@@ -82,6 +84,7 @@ def test_stall_of_a_killed_consumer_ends_when_its_session_expires(monkeypatch) -
     assert 250 < max(at for at, problems in group.watch(550.0) if problems) < 285
 
 
+@pytest.mark.slow
 def test_endless_rebalance_is_stuck_after_four_minutes(monkeypatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(min(at, 200)), has_log=True, rebalances_from=210)
     for at, problems in group.watch(1_200.0):
@@ -89,6 +92,7 @@ def test_endless_rebalance_is_stuck_after_four_minutes(monkeypatch) -> None:
             assert [one.kind for one in problems] == ([ProblemKind.GROUP_STUCK] if at > 440 else []), at
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pace", "expected"), [(1.8, []), (0.5, [ProblemKind.GROUP_BEHIND])])
 def test_trend_ignores_a_topic_that_the_members_no_longer_read(monkeypatch, pace, expected) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(pace * at - 1_000), has_old_topic=True)
@@ -97,6 +101,7 @@ def test_trend_ignores_a_topic_that_the_members_no_longer_read(monkeypatch, pace
         assert [one.kind for one in problems if one.affects_health] == expected, at
 
 
+@pytest.mark.slow
 def test_memberless_group_becomes_critical_only_after_it_stops_committing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -112,6 +117,7 @@ def test_memberless_group_becomes_critical_only_after_it_stops_committing(
     assert 2_100 <= critical[0] <= 2_140
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("interval_s", [1, 30, 60, 120])
 def test_slow_consumer_without_membership_is_falling_behind_even_after_it_stops(
     monkeypatch, interval_s
@@ -127,6 +133,7 @@ def test_slow_consumer_without_membership_is_falling_behind_even_after_it_stops(
             assert is_still_lagging(ProblemKind.GROUP_BEHIND, group.detail, ProblemLimits())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "position",
     [

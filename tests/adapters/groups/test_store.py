@@ -265,6 +265,7 @@ def test_offset_cache_stays_bounded_while_topics_are_created_and_deleted() -> No
     assert {len(table) for table in (book._reports, book._series, book._series["g"])} == {1}
 
 
+@pytest.mark.slow
 def test_group_store_keeps_no_state_for_removed_groups_and_coordinators(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -146,6 +146,7 @@ async def test_search_for_an_unread_record_skips_many_aborted_records_in_few_fet
     assert len(leader.fetch_requests) <= 4
 
 
+@pytest.mark.slow
 async def test_search_for_an_unread_record_skips_a_huge_aborted_transaction_over_several_polls() -> None:
     """A transaction of gigabytes would block the requests for all other groups."""
     log = [batch_at(n, 100, size=600_000, attributes=TRANSACTIONAL) for n in range(40)]

@@ -24,6 +24,7 @@ from tests.adapters.http.http_stub import CERTIFICATES, server_tls, serving
 from tests.support.network.proxies import Socks
 
 
+@pytest.mark.slow
 def test_http_client_reuses_one_connection_for_many_requests() -> None:
     with serving() as server:
         client = HttpClient(server.address, 20, None, None)
@@ -50,6 +51,7 @@ def test_http_connection_through_a_proxy_is_reused() -> None:
         assert len(proxy.received) == 1
 
 
+@pytest.mark.slow
 def test_next_http_request_succeeds_after_an_incomplete_response() -> None:
     with serving() as server:
 
@@ -66,6 +68,7 @@ def test_next_http_request_succeeds_after_an_incomplete_response() -> None:
         assert client.request("/a") == b"[1]"
 
 
+@pytest.mark.slow
 def test_schema_registry_certificate_is_verified_with_the_kafka_client_truststore(tmp_path: Path) -> None:
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(CERTIFICATES / "server.pem")
@@ -130,6 +133,7 @@ def test_redirect_may_lead_to_https_on_the_same_host_but_not_back(monkeypatch):
             HttpClient(WebAddress(secure_url), 20).request("/down")
 
 
+@pytest.mark.slow
 def test_redirect_loop_ends():
     with serving() as server:
         server.errors["/a"] = (302, {"Location": "/a"}, b"")
@@ -144,6 +148,7 @@ def test_change_that_is_redirected_to_https_suggests_that_url():
             client_with_login(server).request("/old", method="DELETE")
 
 
+@pytest.mark.slow
 def test_wrong_hostname_is_explained_once_with_the_property_of_the_service(tmp_path):
     config = tmp_path / "client.properties"
     config.write_text(f"ssl.truststore.location={CERTIFICATES / 'authority.pem'}")

@@ -131,6 +131,7 @@ def test_nothing_is_sent_during_a_pause_that_is_too_long_to_wait_for(send, error
     assert waits == [58, 2]
 
 
+@pytest.mark.slow
 def test_connect_change_is_not_resent_after_its_caller_may_have_given_up(server, waits):
     server.retry_afters = ["0"] * 100
     with pytest.raises(RequestError, match="429"):

@@ -120,6 +120,7 @@ def test_response_above_the_size_limit_fails_and_does_not_spoil_the_next(server)
     assert client.request("/a") == b"[1]"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("start", [OK + b"Header: ", OK + b"\r\n"], ids=["headers", "body"])
 def test_response_that_trickles_in_times_out(server, start):
     server.scripts["/a"] = trickle(start)
@@ -186,6 +187,7 @@ def test_default_context_verifies_hostnames_but_is_not_strict():
     assert not context.verify_flags & ssl.VERIFY_X509_STRICT
 
 
+@pytest.mark.slow
 def test_library_is_not_imported_before_the_first_request():
     program = """
 import sys

@@ -6,6 +6,8 @@ import asyncio
 import time
 from types import SimpleNamespace
 
+import pytest
+
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.latency.probe import Probe, probe
 from ktui.adapters.latency.responses import ResponseLog
@@ -23,6 +25,7 @@ async def probe_stub(throttle_ms: int = 0) -> Probe:
     return await probe(SimpleNamespace(link=lambda *_, **__: link), 1, 2.0)
 
 
+@pytest.mark.slow
 async def test_latency_probe_does_not_time_a_response_that_arrives_while_ktui_is_paused() -> None:
     asyncio.get_running_loop().call_soon(time.sleep, 0.2)
     assert (await probe_stub()).ms is None

@@ -40,6 +40,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Proxied:
     return Proxied(monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("symptom", ["closes", "name", "tunnel"])
 def test_broker_that_has_responded_is_not_responding_however_it_fails(cluster: Proxied, symptom: str) -> None:
     async def scenario() -> None:
@@ -53,6 +54,7 @@ def test_broker_that_has_responded_is_not_responding_however_it_fails(cluster: P
     cluster.watch(scenario)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("symptom", ["closes", "name"])
 def test_broker_that_never_responded_is_unreachable_and_no_problem(cluster: Proxied, symptom: str) -> None:
     cluster.kill(2, symptom)
@@ -68,6 +70,7 @@ def test_broker_that_never_responded_is_unreachable_and_no_problem(cluster: Prox
     cluster.watch(scenario)
 
 
+@pytest.mark.slow
 def test_status_of_a_healthy_cluster_with_an_unresolvable_broker_passes_and_names_it(
     cluster: Proxied, capfd: pytest.CaptureFixture[str]
 ) -> None:
@@ -80,6 +83,7 @@ def test_status_of_a_healthy_cluster_with_an_unresolvable_broker_passes_and_name
     assert "unjudged 1: led by broker 2" in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cause", ["connection-limit", "resolver"])
 def test_failure_of_new_connections_alone_blames_no_broker(cluster: Proxied, cause: str) -> None:
     async def scenario() -> None:
@@ -99,6 +103,7 @@ def test_failure_of_new_connections_alone_blames_no_broker(cluster: Proxied, cau
     assert all(is_shown_up(state, 2) for state in cluster.states)
 
 
+@pytest.mark.slow
 def test_response_on_an_open_connection_ends_a_silence_at_a_connection_limit(cluster: Proxied) -> None:
     async def scenario() -> None:
         await ping(cluster.poll_state.pool.link(2, Lane.TAIL, timeout_s=1))
@@ -112,6 +117,7 @@ def test_response_on_an_open_connection_ends_a_silence_at_a_connection_limit(clu
     cluster.watch(scenario)
 
 
+@pytest.mark.slow
 def test_kill_is_flagged_at_once_although_idle_timeouts_have_slowed_the_probes(cluster: Proxied) -> None:
     async def scenario() -> None:
         network = cluster.poll_state.pool.network
@@ -127,6 +133,7 @@ def test_kill_is_flagged_at_once_although_idle_timeouts_have_slowed_the_probes(c
     cluster.watch(scenario)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("was_reached", [True, False])
 def test_outage_panel_does_not_say_that_writes_work_without_a_quorum_and_two_brokers(
     cluster: Proxied, was_reached: bool
@@ -155,6 +162,7 @@ def test_outage_panel_does_not_say_that_writes_work_without_a_quorum_and_two_bro
         assert all(text.startswith("unknown; 4 ") and "brokers 2 and 3" in text for text in summary.working)
 
 
+@pytest.mark.slow
 def test_commands_call_no_partition_ok_or_online_without_a_quorum_and_two_brokers(
     cluster: Proxied, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -169,6 +177,7 @@ def test_commands_call_no_partition_ok_or_online_without_a_quorum_and_two_broker
     assert {each["state"] for each in json.loads(capfd.readouterr().out)["topics"]} == {"not-responding"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rejoins", [True, False], ids=["rejoin", "slow-disk"])
 def test_unanswered_size_request_is_repeated_only_after_a_rejoin(cluster: Proxied, rejoins: bool) -> None:
     def requests() -> int:
@@ -189,6 +198,7 @@ def test_unanswered_size_request_is_repeated_only_after_a_rejoin(cluster: Proxie
     cluster.watch(scenario)
 
 
+@pytest.mark.slow
 def test_rejoin_replaces_only_older_connections_and_never_resends_a_change(cluster: Proxied) -> None:
     async def scenario() -> None:
         pool = cluster.poll_state.pool
@@ -215,6 +225,7 @@ def test_rejoin_replaces_only_older_connections_and_never_resends_a_change(clust
     cluster.watch(scenario)
 
 
+@pytest.mark.slow
 def test_console_backs_off_from_a_fenced_broker_and_sees_it_return_at_once(cluster: Proxied) -> None:
     async def scenario() -> None:
         cluster.kill(2, "closes")
@@ -247,6 +258,7 @@ def deny_foreign_partitions(cluster: Proxied) -> None:
     cluster._monkeypatch.setitem(distant_cluster._HANDLERS, ApiKey.LIST_OFFSETS, respond)
 
 
+@pytest.mark.slow
 def test_console_names_swapped_addresses_until_they_are_corrected(cluster: Proxied) -> None:
     deny_foreign_partitions(cluster)
     cluster.swap(2, 3)
@@ -270,6 +282,7 @@ def test_console_names_swapped_addresses_until_they_are_corrected(cluster: Proxi
     cluster.watch(scenario)
 
 
+@pytest.mark.slow
 def test_tail_names_a_swapped_address(
     cluster: Proxied, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -284,6 +297,7 @@ def test_tail_names_a_swapped_address(
     assert "broker 2's address leads to broker 3" in message + capfd.readouterr().err
 
 
+@pytest.mark.slow
 def test_doctor_fails_for_each_swapped_address(cluster: Proxied) -> None:
     cluster.swap(2, 3)
     code, lines = cluster.doctor()
@@ -303,6 +317,7 @@ def test_doctor_prints_one_valid_profile_for_all_unreachable_brokers(cluster: Pr
     assert sum("kubectl exec" in line for line in lines) == 1
 
 
+@pytest.mark.slow
 def test_closed_forward_is_named_by_its_local_address(
     cluster: Proxied, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -334,6 +349,7 @@ def test_closed_bootstrap_connection_mentions_a_proxy_first(
     assert message.index("proxy") < message.index("TLS")
 
 
+@pytest.mark.slow
 def test_topic_list_contacts_no_controller_but_status_and_a_console_check_its_address(
     cluster: Proxied, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -14,6 +14,8 @@ from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
 from tests.adapters.live.proxied_cluster import Proxied, idle
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def cluster(monkeypatch: pytest.MonkeyPatch) -> Proxied:

@@ -36,6 +36,7 @@ async def connection_error(zookeeper: str) -> str:
     return message
 
 
+@pytest.mark.slow
 async def test_refused_zookeeper_connection_gives_one_error_that_suggests_checking_the_port() -> None:
     with socket.create_server(("127.0.0.1", 0)) as closed:
         port = closed.getsockname()[1]
@@ -44,6 +45,7 @@ async def test_refused_zookeeper_connection_gives_one_error_that_suggests_checki
     assert message.count("refused") == 1
 
 
+@pytest.mark.slow
 async def test_error_suggests_zookeeper_authentication_if_an_acl_hides_the_broker_list() -> None:
     tree = Tree()
     tree.cluster()
@@ -71,6 +73,7 @@ async def other_zookeeper() -> AsyncIterator[FakeServer]:
         yield server
 
 
+@pytest.mark.slow
 async def test_cli_fails_if_zookeeper_belongs_to_a_different_cluster_than_the_brokers(
     other_zookeeper: FakeServer,
 ) -> None:
@@ -82,6 +85,7 @@ async def test_cli_fails_if_zookeeper_belongs_to_a_different_cluster_than_the_br
                 await cluster.snapshot()
 
 
+@pytest.mark.slow
 async def test_console_uses_broker_metadata_if_zookeeper_belongs_to_a_different_cluster(
     other_zookeeper: FakeServer,
 ) -> None:
@@ -121,6 +125,7 @@ async def test_zookeeper_responses_do_not_update_the_last_response_time_of_a_kra
     await cluster.close()
 
 
+@pytest.mark.slow
 async def test_topics_are_loaded_again_after_an_internal_error_drops_their_update(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:

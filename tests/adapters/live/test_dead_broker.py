@@ -15,6 +15,8 @@ from ktui.adapters.tunnels.tunnel import TunnelError
 from tests.adapters.live.failing_brokers import Cluster
 from tests.support.outages.incident import contradictions, is_shown_up
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.extended(unless=["3"])
 @pytest.mark.parametrize("count", [3, 30])

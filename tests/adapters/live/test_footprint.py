@@ -109,6 +109,7 @@ class IdleConsole:
         self.brokers.run(work(), self._monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(only=["*-10"])
 @pytest.mark.parametrize("minutes", [1, 10])
 @pytest.mark.parametrize("mode", ALLOWED_PER_MINUTE)
@@ -133,6 +134,7 @@ def test_only_the_documented_liveness_polls_are_exempt_from_the_limit() -> None:
     assert {type(poller).__name__ for poller in pollers if poller.is_vital} == LIVENESS_POLLS
 
 
+@pytest.mark.slow
 def test_exhausted_limit_pauses_all_other_polls_without_any_failure(monkeypatch: pytest.MonkeyPatch) -> None:
     console = IdleConsole(monkeypatch)
 
@@ -153,6 +155,7 @@ def test_exhausted_limit_pauses_all_other_polls_without_any_failure(monkeypatch:
     console.run(scenario)
 
 
+@pytest.mark.slow
 def test_denied_request_is_repeated_once_per_period_or_on_a_refresh(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(refusals, "REMEMBER_S", 80)
     console = IdleConsole(monkeypatch)
@@ -172,6 +175,7 @@ def test_denied_request_is_repeated_once_per_period_or_on_a_refresh(monkeypatch:
     console.run(scenario)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["fenced-0", "all-hung-0"])
 @pytest.mark.parametrize("phase", range(3))
 @pytest.mark.parametrize("fault", ["fenced", "first-hung", "last-hung", "all-hung"])
@@ -205,6 +209,7 @@ def test_sharing_responses_does_not_delay_failure_detection(
     assert delays_s[0] <= delays_s[1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", ["join", "commit"])
 def test_resting_group_is_described_again_after_a_change(
     monkeypatch: pytest.MonkeyPatch, change: str

@@ -23,6 +23,8 @@ from ktui.adapters.mirror.poller import FlowPoller
 from ktui.adapters.transactions.poller import TransactionPoller
 from tests.support.network.distant_cluster import DistantCluster
 
+pytestmark = pytest.mark.slow
+
 START_UP_S = 5.0
 """The simulated time from which only a refresh starts a poll."""
 OUTSIDE_THE_POLL_SOURCE = {

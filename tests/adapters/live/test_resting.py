@@ -20,6 +20,8 @@ from tests.support.network import distant_cluster
 from tests.support.network.distant_cluster import BROKERS, GROUP, DistantCluster, Values
 from tests.support.virtual_time import seconds_until
 
+pytestmark = pytest.mark.slow
+
 NAMES: Final = [f"topic-{number:02}" for number in range(30)]
 VISIBLE = NAMES[0]
 HIDDEN = NAMES[-1]

@@ -16,6 +16,7 @@ from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from tests.adapters.cluster.histories import history, snapshot_content
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 async def test_cli_and_console_build_equivalent_snapshots_from_the_same_events(
     seed: int,

@@ -203,6 +203,7 @@ def test_failed_resync_of_the_cluster_state_is_retried_with_backoff(
         assert 60 <= run_virtual(an_hour(), monkeypatch) <= 70
 
 
+@pytest.mark.slow
 async def test_repeated_large_updates_do_not_exempt_more_objects_from_garbage_collection() -> None:
     """Frozen objects are never collected, whichever thread created them."""
     states: asyncio.Queue[ClusterState] = asyncio.Queue()

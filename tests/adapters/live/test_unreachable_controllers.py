@@ -13,6 +13,8 @@ from ktui.adapters.safe_to_stop.observation import node_statuses
 from tests.adapters.live.proxied_cluster import Proxied
 from tests.support.network.distant_cluster import HOST, Values
 
+pytestmark = pytest.mark.slow
+
 VOTERS = (7, 8, 9)
 
 

@@ -102,6 +102,7 @@ async def load(quorum: Quorum) -> Result:
     return Result(following.names(), False)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["plain-first", "plain-middle", "preallocated-last"])
 @each_place
 @pytest.mark.parametrize(("padding", "window"), [(0, 10_000), (2_000, 300)], ids=["plain", "preallocated"])
@@ -121,6 +122,7 @@ def test_active_segment_is_whole_or_reported_unless_only_its_end_is_missing(
         assert result.is_damaged or result.topics == expected, name
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["middle"])
 @each_place
 def test_closed_segment_is_whole_or_reported(index: int, tmp_path: Path) -> None:
@@ -130,6 +132,7 @@ def test_closed_segment_is_whole_or_reported(index: int, tmp_path: Path) -> None
         assert (result := replay(tmp_path)).is_damaged or result == WHOLE, name
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["middle"])
 @each_place
 def test_checkpoint_is_whole_or_reported(index: int, tmp_path: Path) -> None:
@@ -138,6 +141,7 @@ def test_checkpoint_is_whole_or_reported(index: int, tmp_path: Path) -> None:
         assert (result := replay(tmp_path)).is_damaged or result == WHOLE, name
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["middle"])
 @each_place
 async def test_live_log_is_whole_or_reported(index: int) -> None:
@@ -148,6 +152,7 @@ async def test_live_log_is_whole_or_reported(index: int) -> None:
         assert result.is_damaged or result == WHOLE, name
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["middle"])
 @each_place
 async def test_live_snapshot_is_whole_or_reported(index: int) -> None:
@@ -170,12 +175,14 @@ def test_checkpoint_with_only_its_header_is_not_an_empty_cluster(tmp_path: Path)
     assert replay(tmp_path).is_damaged
 
 
+@pytest.mark.slow
 def test_torn_last_write_is_harmless(tmp_path: Path) -> None:
     for size in range(len(LOG[-1])):
         write_segment(tmp_path, 0, b"".join(LOG[:-1]) + LOG[-1][:size])
         assert replay(tmp_path) == Result(NAMES[:-1], False), size
 
 
+@pytest.mark.slow
 def test_torn_last_write_in_a_preallocated_segment_is_harmless(tmp_path: Path) -> None:
     data = b"".join(LOG) + batch_of([partition(index) for index in range(50)], END)
     for size in range(3 * SECTOR_BYTES, len(data), SECTOR_BYTES):
@@ -189,6 +196,7 @@ def test_replay_resumes_at_a_checkpoint_within_the_damaged_segment(tmp_path: Pat
     assert replay(tmp_path) == Result(NAMES, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("byte", [5, 9, 12, 70], ids=["offset", "length", "epoch", "record"])
 async def test_damage_while_following_falls_back_to_polling(
     byte: int, monkeypatch: pytest.MonkeyPatch

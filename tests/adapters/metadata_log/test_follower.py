@@ -34,6 +34,7 @@ async def test_loading_a_short_metadata_log_publishes_all_topics_and_the_control
     assert controller.controller.endpoint == "quorum:1"
 
 
+@pytest.mark.slow
 async def test_metadata_log_is_fetched_with_replica_id_minus_one_in_every_fetch_version() -> None:
     for version in range(13, 19):
         quorum = sample_log_batches()
@@ -117,6 +118,7 @@ async def test_metadata_log_follower_skips_an_address_taken_over_by_another_clus
     assert event.controller.endpoint == "quorum:2"
 
 
+@pytest.mark.slow
 async def test_metadata_snapshot_is_loaded_whatever_the_fetch_chunk_size() -> None:
     records = [topic(), *(partition(index) for index in range(50))]
     for size in (7, 61, 1000, 100_000):

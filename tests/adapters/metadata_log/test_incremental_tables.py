@@ -17,6 +17,8 @@ from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import Record, batch_of
 
+pytestmark = pytest.mark.slow
+
 TOPICS = 40
 EACH = 30
 BROKERS = range(1, 7)

@@ -25,6 +25,7 @@ from tests.adapters.metadata_log.sample_log import sample_log_batches
 from tests.support.virtual_time import run_virtual
 
 
+@pytest.mark.slow
 async def test_brokers_need_not_be_polled_while_the_metadata_log_is_being_followed() -> None:
     async with running(sample_log_batches()) as made:
         assert made.health_hint.covers, "a head start"
@@ -34,6 +35,7 @@ async def test_brokers_need_not_be_polled_while_the_metadata_log_is_being_follow
         assert made.source.heard_at() is not None
 
 
+@pytest.mark.slow
 async def test_ktui_falls_back_to_polling_if_access_to_the_metadata_log_is_denied() -> None:
     quorum = sample_log_batches()
     quorum.top_level_error = 31
@@ -49,6 +51,7 @@ async def test_ktui_falls_back_to_polling_if_access_to_the_metadata_log_is_denie
         assert made.fault() is None
 
 
+@pytest.mark.slow
 async def test_metadata_log_is_followed_once_the_controllers_become_reachable() -> None:
     quorum = sample_log_batches()
     quorum.down = {101, 102, 103}
@@ -86,6 +89,7 @@ def test_brokers_are_polled_only_until_a_late_controller_responds(
     run_virtual(observe(), monkeypatch)
 
 
+@pytest.mark.slow
 async def test_missing_quorum_leader_is_reported_only_after_a_grace_period(monkeypatch: Any) -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
@@ -104,6 +108,7 @@ async def test_missing_quorum_leader_is_reported_only_after_a_grace_period(monke
         assert [list(event.topics) for event in again] == [[]], "what was held is told to be whole again"
 
 
+@pytest.mark.slow
 async def test_metadata_log_of_another_cluster_is_not_followed() -> None:
     quorum = sample_log_batches()
     quorum.top_level_error = 104
@@ -118,6 +123,7 @@ async def test_metadata_log_of_another_cluster_is_not_followed() -> None:
         await until(lambda: any(isinstance(event, TopicsReplaced) for event in made.events))
 
 
+@pytest.mark.slow
 async def test_topic_deleted_while_metadata_fetches_failed_is_removed_once_they_resume() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
@@ -136,6 +142,7 @@ async def test_following_the_metadata_log_of_a_zookeeper_cluster_fails_with_an_e
         await until(lambda: "stores its metadata in ZooKeeper" in (made.fault() or ""))
 
 
+@pytest.mark.slow
 async def test_metadata_log_reader_skips_unknown_record_types_but_stops_at_an_unreadable_partition_change() -> (
     None
 ):
@@ -179,6 +186,7 @@ async def test_undecodable_metadata_log_is_retried_only_after_a_cluster_upgrade_
         await until(lambda: len(quorum.sent) > request_count)
 
 
+@pytest.mark.slow
 async def test_topics_without_config_overrides_use_the_static_broker_defaults() -> None:
     quorum = sample_log_batches()
     async with running(quorum) as made:
@@ -190,6 +198,7 @@ async def test_topics_without_config_overrides_use_the_static_broker_defaults() 
         await until(lambda: "later" in cast(SettingsChanged, made.events.last(SettingsChanged)).settings)
 
 
+@pytest.mark.slow
 async def test_broker_defaults_received_while_the_metadata_log_loads_are_applied_to_topics() -> None:
     quorum = sample_log_batches()
     made = Running(quorum)

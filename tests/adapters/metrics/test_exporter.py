@@ -24,6 +24,7 @@ def with_broker(state: ClusterState, broker_state: BrokerState) -> ClusterState:
     return replace(state, snapshot=replace(state.snapshot, brokers=brokers, brokers_loaded=True))
 
 
+@pytest.mark.slow
 def test_metrics_page_is_rendered_again_only_after_a_change_or_when_it_expires(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

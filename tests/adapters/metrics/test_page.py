@@ -187,6 +187,7 @@ def get(port: int, path: str, **headers: str) -> tuple[int, bytes]:
         return response.status, response.read()
 
 
+@pytest.mark.slow
 def test_metrics_are_served_even_while_another_client_holds_an_idle_connection(port: int) -> None:
     with closing(http.client.HTTPConnection(HOST, port)) as silent:
         silent.connect()
@@ -199,6 +200,7 @@ def test_metrics_are_served_even_while_another_client_holds_an_idle_connection(p
         )
 
 
+@pytest.mark.slow
 def test_stalled_clients_give_way_to_a_scrape(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ktui.adapters.metrics.server.MAX_CONNECTIONS", 2)
     monkeypatch.setattr("ktui.adapters.metrics.server._STALLED_S", 0.05)
@@ -208,6 +210,7 @@ def test_stalled_clients_give_way_to_a_scrape(port: int, monkeypatch: pytest.Mon
         assert first.recv(1) == b""
 
 
+@pytest.mark.slow
 def test_gzip_scrape_is_served_from_a_precompressed_page(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
     plain = get(port, "/metrics")[1]
     monkeypatch.delattr(zlib, "compressobj")
@@ -271,6 +274,7 @@ def test_exporter_reports_the_cluster_state_as_unknown_before_the_first_poll() -
     assert (found['ktui_not_known{what="everything"}'], found.get("ktui_alerts_firing")) == (1, None)
 
 
+@pytest.mark.slow
 def test_metrics_server_fails_to_start_if_its_port_is_in_use(port: int) -> None:
     with pytest.raises(ConfigError, match=f"cannot listen on {HOST}:{port}: address already in use"):
         MetricsServer(Address(HOST, port), {})

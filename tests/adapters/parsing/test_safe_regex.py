@@ -39,6 +39,7 @@ def test_simple_regex_searches_a_very_long_text_without_timing_out() -> None:
     assert not safe_search(re.compile(".*refused"), text)
 
 
+@pytest.mark.slow
 def test_safe_search_gives_the_same_result_as_python_re_on_random_patterns() -> None:
     chosen = random.Random(4)
     pieces = [

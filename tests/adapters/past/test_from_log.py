@@ -62,6 +62,7 @@ def is_true(entry: TimelineEntry, fact: Fact) -> bool:
     return fact.kind in kinds and (entry.at, subject, entry.after) == (fact.at, fact.subject, fact.after)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 async def test_each_change_of_the_last_hour_appears_once_at_its_time_whatever_the_clock(seed: int) -> None:
     dice = Random(seed)
@@ -204,6 +205,7 @@ async def test_denied_read_and_recreated_cluster_give_no_past() -> None:
         await read(following)
 
 
+@pytest.mark.slow
 async def test_log_over_the_limit_yields_its_newest_part(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ktui.adapters.metadata_log.window._FIRST_STEP", 20)
     controller = quiet_until_recently()

@@ -42,6 +42,7 @@ def names(past: Past) -> list[str]:
     return [group.entry(0).topic or group.entry(0).kind for group in past.groups]
 
 
+@pytest.mark.slow
 def test_recording_yields_the_last_hour_with_its_gaps(tmp_path: Path) -> None:
     record(tmp_path, 0, 2_000, {100: "too-old", 1_000: "before-gap"})
     record(tmp_path, 3_000, 4_100, {3_900: "after-gap", 4_060: "live"})

@@ -89,6 +89,7 @@ def test_balance_plan_explains_why_the_disks_cannot_be_evened_out(
     assert re.search(why, plan.why or "")
 
 
+@pytest.mark.slow
 def test_reachable_balance_goal_is_planned_without_warnings() -> None:
     plan = plan_balance(NEW_BROKER, EVEN)
     assert (plan.reachable, plan.why, plan.notes) == (True, None, ())
@@ -121,6 +122,7 @@ def test_balance_plan_has_a_notice_if_it_leaves_a_broker_above_the_mean_disk_usa
     assert after_bytes(plan_balance(layout, BalanceGoal(below=0.4)))[:2] == [800, 400]
 
 
+@pytest.mark.slow
 def test_balance_plan_fills_a_new_broker_even_if_all_others_are_close_to_the_mean() -> None:
     layout = build([(10, (1 + index % 30,)) for index in range(3_000)], dict.fromkeys(range(1, 32), 10_000))
     plan = plan_balance(layout, EVEN)
@@ -252,6 +254,7 @@ def test_balance_planner_rejects_invalid_input_such_as_missing_racks_or_unknown_
         plan_balance(layout, goal)
 
 
+@pytest.mark.slow
 def test_balance_planning_reports_rising_progress_and_can_be_cancelled() -> None:
     layout = build([(10, (1,))] * 2_000, {1: 10**6, 2: 10**6})
     seen: list[float] = []

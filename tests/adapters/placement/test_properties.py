@@ -57,6 +57,7 @@ def test_balance_plan_respects_the_disk_limit_and_rack_awareness_when_disks_are_
     assert goal.below is None or plan.reachable == (fullest <= goal.below)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_balance_plan_is_deterministic_and_a_second_run_moves_nothing(seed: int) -> None:
     layout = layout_for(seed, fullness=0.2)
@@ -91,6 +92,7 @@ def test_drain_plan_never_exceeds_the_disk_limit_on_nearly_full_disks(seed: int)
         check_safety(layout, plan_drain(layout, 1), 0.85)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("seed", "cases"),
     [

@@ -57,6 +57,7 @@ def test_cordoned_broker_receives_no_replicas() -> None:
         plan_replication_factor(layout, 3)
 
 
+@pytest.mark.slow
 def test_placement_of_many_small_replicas_respects_the_disk_limit() -> None:
     layout = build([(1, (1,))] * 500 + [(100, (3,))], {1: 1_000, 2: 1_000, 3: 1_000})
     layout = with_broker(layout, 2, directories=(disk(1_000, 800),))

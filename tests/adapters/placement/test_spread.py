@@ -52,6 +52,7 @@ def test_balanced_cluster_gets_no_reassignments(seed: int) -> None:
     assert {usage.capacity_bytes for usage in plan.brokers} == {cluster.disks * cluster.disk_bytes}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_balance_plan_gives_new_brokers_a_fair_share_of_data_and_leaders(seed: int) -> None:
     cluster = random_cluster(seed)
@@ -72,6 +73,7 @@ def test_balance_plan_gives_new_brokers_a_fair_share_of_data_and_leaders(seed: i
         assert 0.8 * share <= grown.leaders()[new.broker] <= max(1.2 * share, most)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_drain_empties_the_broker_and_keeps_each_topic_spread_over_the_others(seed: int) -> None:
     cluster = random_cluster(seed)
@@ -83,6 +85,7 @@ def test_drain_empties_the_broker_and_keeps_each_topic_spread_over_the_others(se
     assert max(leaders.values()) <= ceil(1.25 * leaders.total() / (after.brokers - 1)) or is_stated
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_changing_the_replication_factor_keeps_each_topic_spread_over_the_brokers(seed: int) -> None:
     cluster = random_cluster(seed)
@@ -93,6 +96,7 @@ def test_changing_the_replication_factor_keeps_each_topic_spread_over_the_broker
     check_spread(lowered, plan_replication_factor(lowered.layout(new_brokers=seed % 2), 3, limit=1))
 
 
+@pytest.mark.slow
 def test_growing_from_six_to_nine_brokers_spreads_a_large_topic_evenly() -> None:
     random = Random(1)
     partitions = [*topic("clicks", 48, 50 * GB, 6, random)]

@@ -34,6 +34,7 @@ def server() -> Iterator[Foreign]:
         yield server
 
 
+@pytest.mark.slow
 async def test_console_header_shows_an_unreachable_advertised_address(server: Foreign) -> None:
     async with open_cluster(
         ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
@@ -71,6 +72,7 @@ async def test_authentication_failure_is_not_blamed_on_the_advertised_listeners(
     assert [problem.next for problem in check_cluster_unreachable(snapshot)] == [action]
 
 
+@pytest.mark.slow
 async def test_reachability_check_opens_no_extra_connections_to_slow_brokers(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -87,6 +89,7 @@ async def test_reachability_check_opens_no_extra_connections_to_slow_brokers(
     connect.assert_not_called()
 
 
+@pytest.mark.slow
 def test_cluster_list_shows_a_cluster_as_unreachable_until_an_advertised_address_responds(
     server: Foreign, make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -103,6 +106,7 @@ def test_cluster_list_shows_a_cluster_as_unreachable_until_an_advertised_address
     wait_for_summary(known, "a", lambda glance: glance.is_responding)
 
 
+@pytest.mark.slow
 def test_watch_command_reports_a_cluster_as_down_if_its_advertised_addresses_are_unreachable(
     server: Foreign, tmp_path: Path
 ) -> None:

@@ -45,6 +45,7 @@ async def test_metadata_prefetch_sends_its_request_without_waiting_for_the_respo
         await ahead.pool.close()
 
 
+@pytest.mark.slow
 async def test_metadata_prefetch_does_not_import_the_response_handlers() -> None:
     stub = Stub({METADATA: NO_TOPICS})
     async with running(stub):

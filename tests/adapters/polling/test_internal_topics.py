@@ -61,6 +61,7 @@ async def test_status_is_critical_if_there_are_too_few_brokers_to_create_the_off
     assert code == int(is_problem)
 
 
+@pytest.mark.slow
 async def test_commands_report_the_setting_that_prevents_creating_an_internal_topic(
     server: Foreign, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -52,6 +52,7 @@ async def test_last_write_is_not_queried_for_a_topic_with_too_many_partitions() 
     assert cluster.requests == []
 
 
+@pytest.mark.slow
 async def test_last_write_times_of_other_topics_are_read_even_if_one_topic_has_too_many_partitions() -> None:
     """Partitions that exceed one batch are requested in several."""
     large = MAX_BATCH_PARTITIONS - 1

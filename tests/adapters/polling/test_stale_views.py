@@ -192,6 +192,7 @@ async def test_all_lanes_move_to_the_controller_if_stale_brokers_outvote_it(
     assert {pool.bootstrap_link(lane, timeout_s=0).address for lane in Lane} == {ADDRESSES[2]}
 
 
+@pytest.mark.slow
 async def test_huge_topic_is_not_compared_in_every_round_while_a_broker_lags(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

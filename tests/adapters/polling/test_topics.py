@@ -17,6 +17,7 @@ VERSION = 12
 TOPICS = 200
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names_come_first", [True, False])
 async def test_topic_poller_can_publish_topic_names_in_batches_while_it_parses_metadata(
     names_come_first: bool,

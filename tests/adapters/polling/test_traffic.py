@@ -9,6 +9,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from datetime import timedelta
 
+import pytest
 from kio.schema.describe_cluster.v0 import response as described
 from kio.schema.errors import ErrorCode
 from kio.schema.types import BrokerId
@@ -84,6 +85,7 @@ async def polled(stub: Stub) -> AsyncIterator[EmittedEvents]:
         await pool.close()
 
 
+@pytest.mark.slow
 async def test_polling_stays_within_the_traffic_limit_and_still_refreshes_the_broker_list() -> None:
     stub = Busy()
     async with running(stub), polled(stub):

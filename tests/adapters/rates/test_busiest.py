@@ -9,6 +9,7 @@ from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.rates.samples import Cluster, topic
 
 
+@pytest.mark.slow
 def test_topic_ranks_as_the_busiest_within_ten_seconds_of_a_traffic_surge() -> None:
     cluster = Cluster(topic("calm"), topic("busy"))
     calm = busy = 0

@@ -18,6 +18,7 @@ from tests.adapters.rates.arrivals import arrivals, mixed_topics, watch
 from tests.adapters.rates.samples import EPOCH, Cluster, topic
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "before", "after"), [("stop", 12, 0), ("drop", 60, 20), ("surge", 20, 60), ("new", 0, 12)]
 )
@@ -37,6 +38,7 @@ def test_change_is_marked_within_35_seconds_with_its_time_and_earlier_rate(
             assert (bool(rates.stopped), bool(rates.began)) == (kind == "stop", kind == "new")
 
 
+@pytest.mark.slow
 def test_stop_of_a_batch_job_is_marked_after_three_missing_batches() -> None:
     *_, rates = watch({"t": ([6_000] + [0] * 59) * 10 + [0] * 250})
     assert rates.changes["t"].kind == "stop"
@@ -46,6 +48,7 @@ def kinds(rates: RatesSnapshot) -> dict[str, str]:
     return {name: change.kind for name, change in rates.changes.items()}
 
 
+@pytest.mark.slow
 def test_stop_becomes_a_pause_when_the_traffic_returns_and_only_a_stop_outlasts_15_minutes() -> None:
     topics = {"pauses": [0] * 45 + [50] * 925, "stops": [0] * 970, "drops": [5] * 970}
     seen = list(watch({name: [50] * 100 + later for name, later in topics.items()}))
@@ -58,6 +61,7 @@ def test_stop_becomes_a_pause_when_the_traffic_returns_and_only_a_stop_outlasts_
     assert seen[990].changes["pauses"].lasted_s == pytest.approx(45, abs=2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("hours", "kept"), [(1, True), (23.9, True), (24.1, False)])
 def test_stop_is_kept_for_a_day_although_the_history_has_lost_it(hours: float, kept: bool) -> None:
     *_, stopped = watch({"t": [50] * 100 + [0] * 60})
@@ -68,6 +72,7 @@ def test_stop_is_kept_for_a_day_although_the_history_has_lost_it(hours: float, k
     assert finder.changes == (stopped.changes if kept else {})
 
 
+@pytest.mark.slow
 def test_check_applies_the_rule_to_at_most_100_topics_and_starves_none(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -82,6 +87,7 @@ def test_check_applies_the_rule_to_at_most_100_topics_and_starves_none(
     assert len(calls) == 150
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("counts", "expected"),
     [
@@ -106,16 +112,19 @@ def test_mark_does_not_return_to_an_earlier_kind(counts: list[int], expected: li
     assert len(seen) == len(set(seen))
 
 
+@pytest.mark.slow
 def test_trickle_and_single_batch_are_not_new_traffic() -> None:
     topics = {"trickle": [0] * 100 + ([1] + [0] * 9) * 6, "batch": [0] * 100 + [500] + [0] * 59}
     assert not any(rates.changes for rates in watch(topics))
 
 
+@pytest.mark.slow
 def test_only_the_latest_change_is_marked() -> None:
     *_, rates = watch({"t": [0] * 100 + [50] * 200 + [0] * 60})
     assert rates.changes["t"][:5] == ("stop", pytest.approx(EPOCH + 300, abs=2), 50, 0, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_measured", [True, False])
 def test_failover_and_its_backlog_are_no_change(is_measured: bool) -> None:
     cluster = Cluster(topic("t", (1, 2)))
@@ -143,6 +152,7 @@ def test_sixty_mixed_topics_get_under_one_false_mark_per_hour() -> None:
     assert len(marked) < 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("earlier", "within_s"),
     [
@@ -159,6 +169,7 @@ def test_stop_is_dated_at_the_last_record_whatever_came_before(earlier: list[int
         assert [stop.at - EPOCH for stop in rates.stopped] == [pytest.approx(len(earlier), abs=10)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("created_s", [20, 23, 26, 29])
 def test_topic_that_starts_soon_after_its_creation_is_new(created_s: int) -> None:
     cluster = Cluster(topic("other"))
@@ -168,6 +179,7 @@ def test_topic_that_starts_soon_after_its_creation_is_new(created_s: int) -> Non
     assert rates.changes["t"][:5] == ("new", pytest.approx(EPOCH + created_s + 15, abs=3), 0, 500, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("between", [[400] * 200, [0] * 200, [400] * 500, [30] * 100 + [0] * 100])
 def test_recovery_is_not_a_change(between: list[int]) -> None:
     seen = list(watch({"t": [100] * 300 + between + [100] * 300}))
@@ -193,6 +205,7 @@ def test_only_a_change_in_a_gap_is_undated(before: int, after: int, changed_s: i
     assert (change.at, change.may_be_earlier) == dated
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("late", [3, 10, 100, 500])
 @pytest.mark.parametrize("stall_s", [25, 45])
 def test_records_held_back_by_a_failover_do_not_hide_a_stop(late: int, stall_s: int) -> None:
@@ -202,12 +215,14 @@ def test_records_held_back_by_a_failover_do_not_hide_a_stop(late: int, stall_s: 
         assert 140 <= rates.changes["t"].at - EPOCH <= 160 + stall_s
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("every_s", [25, 60, 110, 180])
 def test_slow_topic_after_a_drop_has_not_stopped(every_s: int) -> None:
     seen = list(watch({"t": [20] * 300 + ([0] * (every_s - 1) + [5]) * (720 // every_s)}))
     assert not any(rates.stopped for rates in seen[320 + every_s :])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("busy_s", [1, 30, 60, 90, 150])
 def test_batch_job_with_a_late_last_write_has_not_stopped_between_runs(busy_s: int) -> None:
     job = [200] * busy_s + [0] * 25 + [100] + [0] * 180
@@ -216,12 +231,14 @@ def test_batch_job_with_a_late_last_write_has_not_stopped_between_runs(busy_s: i
         assert not any(rates.stopped for rates in seen[end - 170 : end])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after_s", [12, 25, 45])
 def test_early_pause_is_no_surge_and_no_start_when_it_leaves_the_history(after_s: int) -> None:
     seen = watch({"t": arrivals(Random(1), [20] * after_s + [0] * 65 + [20] * 950)})
     assert {kind for rates in seen for kind in kinds(rates).values()} <= {"stop", "pause"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after_s", [55, 70])
 def test_surge_soon_after_the_history_begins_is_marked_once_it_has_lasted(after_s: int) -> None:
     seen = list(watch({"t": arrivals(Random(1), [5] * after_s + [50] * 300)}))

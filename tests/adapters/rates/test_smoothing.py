@@ -61,12 +61,14 @@ def test_stalls_of_two_failovers_do_not_hide_a_shift_of_steady_traffic(after: fl
     assert shown(*[60] * 20, *failover * 2, *[after] * 12).value == after
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("between", [0, 20])
 def test_long_pauses_between_regular_batches_are_not_shifts(between: float) -> None:
     rates = ([between + 600] + [between] * 29) * 8
     assert {shown(*rates[:end]).value for end in range(180, len(rates))} == {between + 20}
 
 
+@pytest.mark.slow
 def test_batches_still_count_after_the_traffic_between_them_stops() -> None:
     rates = ([1_200] + [20] * 29) * 8 + ([1_200] + [0] * 29) * 3
     assert all(40 <= shown(*rates[:end]).value <= 60 for end in range(240, len(rates)))
@@ -81,6 +83,7 @@ def test_batches_average_to_their_true_rate(period_s: int, length_s: int) -> Non
     assert sum(figures[360:]) / 360 == pytest.approx(1_000, rel=0.05)
 
 
+@pytest.mark.slow
 def test_slow_intermittent_traffic_has_a_steady_rate() -> None:
     rates = ([3] * 5 + [0] * 15) * 17
     assert {shown(*rates[:end]).value for end in range(300, len(rates))} == {0.75}
@@ -95,6 +98,7 @@ def test_brief_slow_traffic_does_not_linger() -> None:
     assert shown(*[0] * 70, *[2] * 10, *[0] * 12).value == 0
 
 
+@pytest.mark.slow
 def test_traffic_with_regular_dips_has_a_steady_rate() -> None:
     rates = ([20] * 30 + [10] * 5) * 22
     assert all(18 < shown(*rates[:end]).value < 20 for end in range(700, len(rates)))
@@ -104,6 +108,7 @@ def test_one_stalled_second_does_not_restart_the_mean() -> None:
     assert shown(*[100] * 58, 0, 200).value == 100
 
 
+@pytest.mark.slow
 def test_bursts_that_last_several_seconds_are_learnt() -> None:
     rates = ([0] * 12 + [500] * 3) * 10
     assert all(70 <= shown(*rates[:end]).value <= 130 for end in range(60, len(rates)))
@@ -145,6 +150,7 @@ def test_rate_returns_to_its_level_after_catching_up_twice() -> None:
     assert {shown(*[500] * 60, *incident * 2, *[500] * later).value for later in range(20, 60)} == {500}
 
 
+@pytest.mark.slow
 def test_steady_traffic_after_a_single_batch_shows_once_it_has_outlasted_a_batch() -> None:
     rates = [50] * 60 + [0] * 20 + [400] * 5 + [0] * 60
     assert {shown(*rates, *[200] * seconds).value for seconds in range(16, 55)} == {200}

@@ -33,6 +33,7 @@ def settled(spec: TopicSpec) -> Iterator[RatesSnapshot]:
         yield from watch(islice(end_offsets(replace(spec, partitions=1), seed), 200))[31:]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", [CUSTOMERS, PUSH, PAYMENTS], ids=["2-per-s", "bursts", "transactions"])
 def test_nearly_all_figures_are_within_30_percent_of_the_true_rate(spec: TopicSpec) -> None:
     seen = list(settled(spec))
@@ -41,12 +42,14 @@ def test_nearly_all_figures_are_within_30_percent_of_the_true_rate(spec: TopicSp
         assert close >= 0.95 * len(seen), key
 
 
+@pytest.mark.slow
 def test_topic_with_a_record_every_ten_seconds_does_not_look_idle() -> None:
     figures = [rates.per_s("t") for rates in settled(AUDIT)]
     assert figures.count(0) <= 0.02 * len(figures)
     assert sum(figures) / len(figures) == pytest.approx(AUDIT.per_s, rel=0.3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("factor", [0, 2], ids=["stops", "doubles"])
 def test_change_of_a_steady_topic_shows_within_five_seconds(factor: int) -> None:
     for seed in range(20):
@@ -63,6 +66,7 @@ def test_partition_follows_its_topic_after_a_single_spike() -> None:
     assert [rates.per_s("t"), rates.per_s(("t", 0))] == pytest.approx([10 + 9_000 / 59] * 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("period_s", [20, 30])
 def test_partition_is_as_steady_as_its_topic_between_regular_batches(period_s: int) -> None:
     batches = accumulate(50 * period_s * (second % period_s < 2) for second in range(240))
@@ -70,6 +74,7 @@ def test_partition_is_as_steady_as_its_topic_between_regular_batches(period_s: i
         assert [rates.per_s(key) for key in KEYS] == pytest.approx([100] * len(KEYS))
 
 
+@pytest.mark.slow
 def test_share_of_a_partition_is_its_share_of_the_records_of_five_minutes() -> None:
     offsets = list(islice(end_offsets(ORDERS, seed=0), 330))
     rates = watch(offsets, ORDERS.partitions)[-1]
@@ -78,6 +83,7 @@ def test_share_of_a_partition_is_its_share_of_the_records_of_five_minutes() -> N
     assert shares == pytest.approx([count / sum(received) for count in received])
 
 
+@pytest.mark.slow
 def test_daily_growth_is_extrapolated_from_five_minutes() -> None:
     history = watch([20 * min(second, 200)] for second in range(540))
     early, half, idle = (replace(history[at], record_sizes={"t": 100.0}) for at in (20, 350, 520))

@@ -236,6 +236,7 @@ def test_at_most_5000_partitions_have_a_rate_history() -> None:
     assert view.per_s(("b", 2000)) is None
 
 
+@pytest.mark.slow
 def test_rate_history_is_shortened_with_a_notice_at_the_memory_limit() -> None:
     names = [f"t{n}" for n in range(200)]
     memory_limit = 200 * 4 * 50 + 100_000
@@ -249,6 +250,7 @@ def test_rate_history_is_shortened_with_a_notice_at_the_memory_limit() -> None:
     assert Cluster(topic()).ticks("t", 0, 1).history_note is None
 
 
+@pytest.mark.slow
 def test_rate_history_ends_at_the_latest_sample_at_both_fine_and_coarse_resolution() -> None:
     cluster = Cluster(topic())
     view = cluster.ticks("t", *range(0, 4000, 10))
@@ -307,6 +309,7 @@ def test_rate_is_unknown_rather_than_a_partial_total_if_no_partition_was_sampled
     assert [view.with_lower_bounds.per_s(key) for key in (CLUSTER, 1, "t")] == [None] * 3
 
 
+@pytest.mark.slow
 def test_topic_is_not_reported_as_having_gone_idle_during_a_sampling_gap() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", *range(0, 900, 10))
@@ -316,6 +319,7 @@ def test_topic_is_not_reported_as_having_gone_idle_during_a_sampling_gap() -> No
     assert stop.at >= gap_end
 
 
+@pytest.mark.slow
 def test_rate_snapshots_of_an_idle_cluster_stop_changing_once_past_traffic_leaves_the_chart() -> None:
     cluster = Cluster(topic())
     before = cluster.ticks("t", 0, *[10] * 100)

@@ -23,6 +23,7 @@ def player() -> Player:
     return Player(Recording(DEMO))
 
 
+@pytest.mark.slow
 def test_demo_recording_is_small_and_intact(player: Player) -> None:
     player.seek(player.tape.ends_at)
     assert DEMO.stat().st_size < 200_000
@@ -30,6 +31,7 @@ def test_demo_recording_is_small_and_intact(player: Player) -> None:
     assert 100 < player.tape.ends_at - player.tape.begins_at < 240
 
 
+@pytest.mark.slow
 def test_demo_recording_starts_and_ends_healthy_with_problems_in_between(player: Player) -> None:
     assert problem_keys(player.snapshot) == frozenset()
     seen: set[str] = set()
@@ -45,6 +47,7 @@ def test_demo_recording_starts_and_ends_healthy_with_problems_in_between(player:
     assert player.snapshot.faults == ()
 
 
+@pytest.mark.slow
 def test_timeline_of_the_demo_recording_shows_broker_failures_and_recoveries(player: Player) -> None:
     player.seek(player.tape.ends_at)
     kinds: Counter[EventKind] = Counter()
@@ -60,6 +63,7 @@ def test_timeline_of_the_demo_recording_shows_broker_failures_and_recoveries(pla
     assert {event_group.broker for event_group in healed} == {2, 3}
 
 
+@pytest.mark.slow
 def test_demo_recording_has_cluster_topic_and_partition_throughput(player: Player) -> None:
     player.seek(player.tape.ends_at)
     rates = player.rates()
@@ -70,6 +74,7 @@ def test_demo_recording_has_cluster_topic_and_partition_throughput(player: Playe
     assert rates.per_s(("payments", 0)) is not None
 
 
+@pytest.mark.slow
 def test_demo_recording_shows_a_stuck_group_and_a_failed_connector_that_both_recover(player: Player) -> None:
     seen: set[str] = set()
     while not player.is_at_end:

@@ -96,6 +96,7 @@ def test_config_value_is_redacted_in_a_recording_if_its_name_suggests_a_secret()
     }  # fmt: skip
 
 
+@pytest.mark.slow
 def test_decoding_a_corrupt_event_either_succeeds_or_raises_protocol_error() -> None:
     rng = random.Random(7)
     events = [filled(kind) for kind in KIND_OF_EVENT]

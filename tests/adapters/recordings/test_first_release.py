@@ -5,11 +5,15 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
+
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from tests.adapters.recordings.described import described
 from tests.adapters.recordings.first_release import FIRST_RELEASE
+
+pytestmark = pytest.mark.slow
 
 
 def test_every_event_recorded_by_the_first_release_is_decoded() -> None:

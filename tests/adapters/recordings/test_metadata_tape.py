@@ -268,6 +268,7 @@ def test_replay_does_not_modify_the_metadata_log(log_dir: LogDirectory) -> None:
     assert seen() == before
 
 
+@pytest.mark.slow
 def test_replaying_a_corrupt_metadata_log_either_succeeds_or_raises_adapter_error(
     log_dir: LogDirectory,
 ) -> None:

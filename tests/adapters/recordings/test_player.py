@@ -45,6 +45,7 @@ def player(studio: Studio, path: Path) -> Player:
     return Player(Recording(path))
 
 
+@pytest.mark.slow
 def test_seeking_forward_or_back_in_a_replay_restores_the_state_at_the_target_time(
     studio: Studio, player: Player
 ) -> None:
@@ -55,12 +56,14 @@ def test_seeking_forward_or_back_in_a_replay_restores_the_state_at_the_target_ti
         assert snapshot_content(player.snapshot) == lived
 
 
+@pytest.mark.slow
 def test_replay_seek_restores_the_recorded_rates(studio: Studio, player: Player) -> None:
     player.seek(studio.now)
     assert comparable_rates(player.rates()) == comparable_rates(studio.views[-1])
     assert player.rates() is player.rates()
 
 
+@pytest.mark.slow
 def test_seeking_outside_a_recording_stops_at_its_start_or_end(studio: Studio, player: Player) -> None:
     player.seek(0)
     assert player.at == player.tape.begins_at == studio.lived[0][0]
@@ -69,6 +72,7 @@ def test_seeking_outside_a_recording_stops_at_its_start_or_end(studio: Studio, p
     assert not player.step()
 
 
+@pytest.mark.slow
 def test_player_shows_the_recorded_state_after_playing_up_to_a_given_time(
     studio: Studio, player: Player
 ) -> None:
@@ -117,6 +121,7 @@ def quiet_cluster(path: Path) -> Iterator[QuietCluster]:
     made.studio.file.close()
 
 
+@pytest.mark.slow
 def test_replay_steps_from_one_change_to_the_next(quiet_cluster: QuietCluster, path: Path) -> None:
     quiet_cluster.brokers(1, 2, 3)
     quiet_cluster.wait(30)
@@ -156,6 +161,7 @@ def test_stepping_back_in_a_replay_restores_the_earlier_rates(
     assert (player.at, player.rates().at) == (left, then)
 
 
+@pytest.mark.slow
 def test_stepping_back_in_a_replay_finds_the_previous_change_across_a_long_idle_period(
     quiet_cluster: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -171,6 +177,7 @@ def test_stepping_back_in_a_replay_finds_the_previous_change_across_a_long_idle_
     assert player.at == left
 
 
+@pytest.mark.slow
 def test_jumping_to_the_next_problem_in_a_replay_stops_only_where_a_new_problem_begins(
     quiet_cluster: QuietCluster, path: Path
 ) -> None:
@@ -198,6 +205,7 @@ def test_jumping_to_the_next_problem_in_a_replay_stops_only_where_a_new_problem_
     assert player.is_at_end
 
 
+@pytest.mark.slow
 def test_replay_reports_and_crosses_the_gap_between_two_recording_sessions(
     path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -229,6 +237,7 @@ def test_replay_reports_and_crosses_the_gap_between_two_recording_sessions(
     ]
 
 
+@pytest.mark.slow
 def test_age_of_the_replayed_data_grows_during_a_gap_in_the_recording(path: Path) -> None:
     for begins_s in (0, 5_000):
         studio = Studio(path)
@@ -243,6 +252,7 @@ def test_age_of_the_replayed_data_grows_during_a_gap_in_the_recording(path: Path
     assert ages == pytest.approx([0.2, 3_000.2, 0.2])
 
 
+@pytest.mark.slow
 def test_seeking_to_the_end_of_a_long_recording_reads_only_the_last_few_minutes(
     quiet_cluster: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -46,6 +46,7 @@ class Recorded:
         return self.state.view()
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["0"])
 @pytest.mark.parametrize("seed", range(3))
 def test_replayed_rates_match_the_live_rates(seed: int) -> None:
@@ -80,6 +81,7 @@ def test_replayed_rates_match_the_live_rates(seed: int) -> None:
         assert comparable_rates(recorded.take()) == comparable_rates(cluster.view)
 
 
+@pytest.mark.slow
 def test_replayed_rates_are_the_same_when_replay_starts_in_the_middle() -> None:
     cluster = Cluster(topic("a", (1, 2)), topic("b", (3,)))
     recorded = Recorded(cluster)
@@ -99,6 +101,7 @@ def test_replayed_rates_are_the_same_when_replay_starts_in_the_middle() -> None:
     assert other.view().per_s(CLUSTER) == cluster.view.per_s(CLUSTER)
 
 
+@pytest.mark.slow
 def test_idle_topics_take_almost_no_space_in_a_recording() -> None:
     cluster = Cluster(*(topic(f"t{number}") for number in range(200)))
     recorded = Recorded(cluster)
@@ -123,6 +126,7 @@ def test_rate_sampling_statistics_round_trip_through_a_recording() -> None:
     assert (state.view().own, state.view().active_period_s) == (OwnTraffic(1.5, 2.5), 3.0)
 
 
+@pytest.mark.slow
 def test_decoding_corrupt_rates_either_succeeds_or_raises_protocol_error() -> None:
     rng = random.Random(3)
     cluster = Cluster(topic("a", (1, 2)), topic("b", (3,)))

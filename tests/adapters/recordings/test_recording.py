@@ -68,6 +68,7 @@ def play(steps: list[Step]) -> tuple[TimelineReducer, dict[float, dict[str, obje
     return reducer, shown
 
 
+@pytest.mark.slow
 def test_a_replay_matches_the_live_session(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(150)
@@ -125,6 +126,7 @@ def test_recorder_writes_full_snapshots_less_often_if_the_cluster_is_large_or_ra
     assert [end - start for start, end in pairwise(starts)] == [pytest.approx(length_s, abs=2)]
 
 
+@pytest.mark.slow
 def test_truncated_recording_loses_only_its_last_write(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(100)
@@ -252,6 +254,7 @@ def test_second_recorder_is_refused_while_the_recording_file_is_in_use(
         _ = studio_of(path), studio_of(path)
 
 
+@pytest.mark.slow
 def test_restarted_recorder_appends_to_the_existing_recording(
     path: Path, studio_of: Callable[..., Studio]
 ) -> None:
@@ -302,6 +305,7 @@ def test_recorder_refuses_to_append_to_a_recording_of_another_cluster(
     assert path.read_bytes() == before
 
 
+@pytest.mark.slow
 def test_size_limited_recording_drops_its_oldest_data(path: Path, studio_of: Callable[..., Studio]) -> None:
     limit = 100_000
     studio = studio_of(path, limit_bytes=limit)
@@ -320,6 +324,7 @@ def test_size_limited_recording_drops_its_oldest_data(path: Path, studio_of: Cal
     assert [p.name for p in path.parent.iterdir()] == [path.name]
 
 
+@pytest.mark.slow
 def test_recording_pauses_while_the_disk_is_too_full_to_trim_the_file(
     path: Path, studio_of: Callable[..., Studio], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -338,6 +343,7 @@ def test_recording_pauses_while_the_disk_is_too_full_to_trim_the_file(
     assert path.stat().st_size < size
 
 
+@pytest.mark.slow
 def test_recorder_resumes_writing_a_valid_file_once_a_full_disk_has_space_again(
     path: Path, studio_of: Callable[..., Studio], monkeypatch: pytest.MonkeyPatch
 ) -> None:

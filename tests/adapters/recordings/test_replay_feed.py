@@ -19,6 +19,8 @@ from tests.adapters.cluster.histories import snapshot_content
 from tests.adapters.recordings.studio import Studio
 from tests.support.patience import PATIENCE_S
 
+pytestmark = pytest.mark.slow
+
 
 class Watched:
     """A running replay feed, with what it has published."""

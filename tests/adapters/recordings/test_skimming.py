@@ -27,6 +27,8 @@ from tests.adapters.recordings.first_release import FIRST_RELEASE
 from tests.adapters.recordings.studio import Studio
 from tests.support.patience import PATIENCE_S
 
+pytestmark = pytest.mark.slow
+
 
 def player_state(player: Player) -> dict[str, Any]:
     event_groups = [

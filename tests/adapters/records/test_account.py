@@ -114,6 +114,7 @@ def test_reading_a_healthy_topic_gives_a_complete_result(monkeypatch: pytest.Mon
         assert (summary(view), view.is_read_through) == ((True, []), True)
 
 
+@pytest.mark.slow
 def test_tail_summary_does_not_claim_to_have_read_an_offline_partition(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -121,6 +122,7 @@ def test_tail_summary_does_not_claim_to_have_read_an_offline_partition(
     assert summary_document(view, StopReason.FAILED)["partitions_read"] == [0]
 
 
+@pytest.mark.slow
 def test_search_summary_says_one_of_two_partitions_was_read_if_the_other_is_offline(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -198,6 +198,7 @@ def texts_of(condition: Condition) -> list[bytes]:
     return []
 
 
+@pytest.mark.slow
 def test_unquoted_operators_in_random_filters_are_never_treated_as_search_text() -> None:
     chance = random.Random(11)
     understood = 0

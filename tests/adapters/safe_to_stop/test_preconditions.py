@@ -123,6 +123,7 @@ def test_broker_with_an_out_of_sync_replica_is_not_safe_to_stop_if_reassignments
     assert verdict(snapshot, 2).may_stop
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [(1,), (1, 2)])
 @pytest.mark.parametrize("factor", [1, 2, 3, 4])
 def test_safe_to_stop_check_assumes_the_worst_case_if_min_isr_is_unknown(

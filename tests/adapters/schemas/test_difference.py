@@ -106,6 +106,7 @@ def test_schema_diff_includes_changed_references() -> None:
     assert list(map(str, found)) == ["~ reference Item: item version 1 → item version 2"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "text", "reason"),
     [

@@ -72,6 +72,7 @@ def test_broker_fencing_logged_long_after_its_effects_is_still_reported_first() 
     assert [event_group.head is not None for event_group in scripted.event_groups] == [True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pause_s", "is_cause_first"), [(8, True), (11, False)])
 def test_full_batch_of_changes_waits_for_the_fencing_but_not_forever(pause_s, is_cause_first) -> None:
     scripted = ScriptedCluster(LOG)
@@ -84,6 +85,7 @@ def test_full_batch_of_changes_waits_for_the_fencing_but_not_forever(pause_s, is
     assert scripted.lines().index("broker-fenced 2") == (0 if is_cause_first else 12_000)
 
 
+@pytest.mark.slow
 def test_small_change_after_a_large_burst_has_the_short_wait() -> None:
     scripted = ScriptedCluster(LOG)
     large = topic("large", *map(partition, range(5_000)))

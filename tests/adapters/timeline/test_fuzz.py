@@ -24,6 +24,7 @@ def row(entry: TimelineEntry) -> Row:
     return (kind, entry.topic, entry.partition, entry.before, entry.after)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.extended(unless=["[0-3]-*"])

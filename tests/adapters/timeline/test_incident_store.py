@@ -1,10 +1,13 @@
 from __future__ import annotations
 
+import pytest
+
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, counts, topic, without
 from tests.adapters.timeline.small_store import small_memory
 
 
+@pytest.mark.slow
 def test_timeline_drops_its_oldest_events_at_the_memory_limit_and_reports_how_many() -> None:
     scripted = small_memory()
     scripted.load(topic("a"))
@@ -22,6 +25,7 @@ def test_timeline_drops_its_oldest_events_at_the_memory_limit_and_reports_how_ma
     assert view.since <= view.groups[0].started_at
 
 
+@pytest.mark.slow
 def test_outage_that_exceeds_the_timeline_memory_limit_is_reduced_to_a_summary() -> None:
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))
@@ -44,6 +48,7 @@ def test_timeline_snapshot_is_not_rebuilt_if_a_poll_finds_no_changes() -> None:
     assert scripted.reducer.timeline.due is None
 
 
+@pytest.mark.slow
 def test_event_group_without_a_known_cause_is_dropped_if_it_exceeds_the_memory_limit() -> None:
     scripted = small_memory()
     large = topic("a", *(partition(index, 2) for index in range(4_000)))

@@ -136,6 +136,7 @@ def test_malformed_file_is_refused_with_its_name_line_and_cause(
         read(tmp_path, text)
 
 
+@pytest.mark.slow
 def test_file_beyond_the_size_limit_is_refused(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="size limit of 16 MiB"):
         read(tmp_path, "#" * (MAX_FILE_BYTES + 1))

@@ -136,6 +136,7 @@ async def test_transaction_scan_raises_no_alert_if_describe_is_denied_on_a_topic
     assert not scanner.has_recovered("orders")
 
 
+@pytest.mark.slow
 async def test_transaction_scan_of_5000_partitions_on_one_leader_needs_only_two_requests() -> None:
     scanner = Scanner(snapshot_of(5_001))
     scanner.cluster.set_open_transactions({})

@@ -3,6 +3,8 @@
 import asyncio
 import tracemalloc
 
+import pytest
+
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.transactions.stable_offsets import HeldRange, scan_offsets
 from tests.adapters.changes.scenarios import END
@@ -32,6 +34,7 @@ class CachingBrokers(StubPool, StubLink):
         return bytes(memoryview(self._responses[body]))
 
 
+@pytest.mark.slow
 async def test_scan_of_last_stable_offsets_uses_under_150_bytes_per_partition():
     cluster = SimulatedCluster(1, topics={each.name: 30 for each in TOPICS})
     cluster.fill(end=END)

@@ -76,6 +76,7 @@ def test_rejected_proxy_credentials_are_sent_at_most_three_times(
         assert there.refused == 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("ssh_error", "expected"),
     [("Permission denied (publickey).", 3), ("Connection timed out", 20)],

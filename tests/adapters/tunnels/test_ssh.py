@@ -72,6 +72,7 @@ async def reconnected(connector: ConnectionOpener, address: Address) -> Connecti
             await asyncio.sleep(0.1)
 
 
+@pytest.mark.slow
 async def test_all_connections_share_one_ssh_session(server: Sshd, tmp_path: Path) -> None:
     """The user's ControlMaster settings are ignored, and names resolve at the far end."""
     stub = Stub(responses={METADATA: b"\0answer" * 100_000})
@@ -87,6 +88,7 @@ async def test_all_connections_share_one_ssh_session(server: Sshd, tmp_path: Pat
     assert "m-" not in str(await asyncio.to_thread(os.listdir, tmp_path))
 
 
+@pytest.mark.slow
 async def test_each_ssh_destination_gets_its_own_session(server: Sshd, tmp_path: Path) -> None:
     stub = Stub(responses={METADATA: b"\0answer"})
     async with running(stub):
@@ -98,6 +100,7 @@ async def test_each_ssh_destination_gets_its_own_session(server: Sshd, tmp_path:
     assert len(children(f"{tmp_path}/ssh_config")) == 2
 
 
+@pytest.mark.slow
 async def test_pending_request_fails_when_the_broker_closes_a_connection_tunneled_through_ssh(
     server: Sshd,
 ) -> None:
@@ -114,6 +117,7 @@ async def test_pending_request_fails_when_the_broker_closes_a_connection_tunnele
             await waiting
 
 
+@pytest.mark.slow
 @pytest.mark.extended(only=["2"])
 @pytest.mark.parametrize("linger_s", ["", "2"])
 async def test_the_tunnel_reconnects_after_an_ssh_server_outage(
@@ -139,6 +143,7 @@ async def test_the_tunnel_reconnects_after_an_ssh_server_outage(
         connection.abort()
 
 
+@pytest.mark.slow
 async def test_connection_error_mentions_an_unreachable_ssh_host_only_once(server: Sshd) -> None:
     """The error is not repeated for each broker, even during the backoff."""
     server.end()
@@ -153,6 +158,7 @@ async def test_connection_error_mentions_an_unreachable_ssh_host_only_once(serve
     await pool.close()
 
 
+@pytest.mark.slow
 async def test_connection_error_names_the_address_that_the_ssh_host_cannot_reach(server: Sshd) -> None:
     there = connector(server)
     reason = await refusal(there, Address("nowhere.invalid", 9092))
@@ -167,6 +173,7 @@ async def test_connection_error_names_the_address_that_the_ssh_host_cannot_reach
         )
 
 
+@pytest.mark.slow
 def test_port_check_through_ssh_notices_a_refusal(server: Sshd, monkeypatch: pytest.MonkeyPatch) -> None:
     tunnel = parse_via(server.via)
     monkeypatch.setattr(port_check, "_RELAY_WAIT_S", 0.1)
@@ -179,11 +186,13 @@ def test_port_check_through_ssh_notices_a_refusal(server: Sshd, monkeypatch: pyt
     assert caught.value.kind is FailureKind.REFUSED
 
 
+@pytest.mark.slow
 async def test_ssh_prompts_on_the_terminal_for_the_passphrase_of_an_encrypted_key(server: Sshd) -> None:
     server.lock_key("open sesame")
     await connect_with_terminal_prompt(server, "Enter passphrase for key", "open sesame")
 
 
+@pytest.mark.slow
 async def test_ssh_prompts_to_confirm_a_new_host_key(server: Sshd, tmp_path: Path) -> None:
     (tmp_path / "known_hosts").write_text("")
     await connect_with_terminal_prompt(server, "Are you sure you want to continue connecting", "yes")
@@ -238,6 +247,7 @@ async def test_second_connection_attempt_succeeds_after_the_first_timed_out_on_a
         (await there.open(broker, timeout_s=PROCESS_PATIENCE_S)).abort()
 
 
+@pytest.mark.slow
 async def test_a_dead_jump_host_is_named_in_the_error(server: Sshd, tmp_path: Path) -> None:
     dead = closed_port()
     with (tmp_path / "ssh_config").open("a") as config:
@@ -250,6 +260,7 @@ async def test_a_dead_jump_host_is_named_in_the_error(server: Sshd, tmp_path: Pa
     assert await refusal(there, Address(NAMES[0], 9092)) == message
 
 
+@pytest.mark.slow
 async def test_connection_error_says_permission_denied_if_the_ssh_key_is_rejected(
     server: Sshd, tmp_path: Path
 ) -> None:
@@ -257,6 +268,7 @@ async def test_connection_error_says_permission_denied_if_the_ssh_key_is_rejecte
     assert "Permission denied (publickey" in await refusal(connector(server), Address(NAMES[0], 9092))
 
 
+@pytest.mark.slow
 async def test_connection_error_says_verification_failed_if_the_ssh_host_key_is_unknown(
     server: Sshd, tmp_path: Path
 ) -> None:

@@ -62,6 +62,7 @@ async def refusal(via: str, address: Address, timeout_s: float = 20) -> ConnectE
     return caught.value
 
 
+@pytest.mark.slow
 async def test_a_broker_name_is_resolved_at_the_far_end_of_the_tunnel(via: str) -> None:
     stub = Stub(responses={METADATA: b"\0answer" * 100_000})
     async with running(stub):
@@ -136,6 +137,7 @@ async def test_proxy_credentials_are_sent_and_never_displayed(proxy: type[Socks 
             )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scheme", ["socks5", "http"])
 async def test_error_explains_why_the_connection_to_the_proxy_failed(
     scheme: str, monkeypatch: pytest.MonkeyPatch
@@ -173,6 +175,7 @@ def test_error_for_an_invalid_via_option_gives_the_reason_and_hides_the_password
     assert "hunter2" not in str(caught.value)
 
 
+@pytest.mark.slow
 async def test_tunnel_command_and_its_children_are_killed_when_the_connection_closes(tmp_path: Path) -> None:
     """This includes a command that ignores SIGTERM, and its child processes."""
     stays = tmp_path / "stays.py"
@@ -189,6 +192,7 @@ async def test_tunnel_command_and_its_children_are_killed_when_the_connection_cl
     await asyncio.to_thread(wait_until, lambda: not children("stays.py") and not children("sleep 1000.25"))
 
 
+@pytest.mark.slow
 def test_no_tunnel_process_outlives_a_killed_ktui(tmp_path: Path) -> None:
     script = textwrap.dedent("""
         import sys, time
@@ -227,6 +231,7 @@ async def test_metrics_requests_go_through_the_tunnel_even_if_http_proxy_is_set(
         assert (await MetricsEndpoint(url, parse_via(via)).fetch()).handler_idle == 0.97
 
 
+@pytest.mark.slow
 async def test_https_through_a_tunnel_verifies_the_server_hostname(
     via: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -45,6 +45,7 @@ def memory(tmp_path: Path) -> WatchStateStore:
     return made
 
 
+@pytest.mark.slow
 def test_limit_of_three_authentication_attempts_is_shared_across_processes(memory: WatchStateStore) -> None:
     waits = []
     for now in (0, 100, 1_000):
@@ -58,6 +59,7 @@ def test_limit_of_three_authentication_attempts_is_shared_across_processes(memor
     assert AuthFailureStore(memory).failures_for(WRONG) is None
 
 
+@pytest.mark.slow
 def test_login_counts_toward_the_retry_limit_if_the_watcher_is_killed_before_the_response(
     memory: WatchStateStore,
 ) -> None:
@@ -130,6 +132,7 @@ async def watching(target: ConnectionConfig, alerts: list[Alert]) -> AsyncIterat
         os.close(watcher.lock)
 
 
+@pytest.mark.slow
 async def test_restarted_watcher_does_not_retry_rejected_credentials_or_resend_the_alert(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -158,6 +161,7 @@ async def test_restarted_watcher_does_not_retry_rejected_credentials_or_resend_t
             await until(lambda: len(cluster.refused) == 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "incomplete", ["security.protocol=SSL", "security.protocol=SASL_PL"], ids=["wrong protocol", "invalid"]
 )

@@ -70,6 +70,7 @@ class ScriptedCluster(RecordedCluster):
         return FirstRecord(at.offset, 1000 * (EPOCH + at.offset - first_end), end)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_marker", [True, False])
 @pytest.mark.parametrize(
     ("sibling", "key"), [(BUSY, "group-stuck:g"), (QUIET, "group-behind:g")], ids=["busy", "quiet"]
@@ -89,12 +90,14 @@ def test_consumer_without_membership_need_not_commit_a_marker(
     assert len(source.fetched_at) == 1
 
 
+@pytest.mark.slow
 def test_offset_on_a_dropped_topic_does_not_show_that_a_group_commits(tmp_path: Path) -> None:
     source = ScriptedCluster({("old", 0): [(0, 0)]}, {("old", 0): BUSY, ("t", 0): BUSY}, {"m": ["t/0"]})
 
     assert replay(source, NO_LIMITS, tmp_path, RUN)[0] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("members", "keys"), [({"m": ["t/0", "t/1"]}, []), ({"m": ["t/0"], "n": ["t/1"]}, ["group-stuck:g"])]
 )
@@ -117,6 +120,7 @@ def test_ignoring_the_lag_of_a_group_covers_its_dropped_topics(tmp_path, ignored
     assert len(state.problems.problems) == notes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("stable", "keys"), [(0, []), (10_000, ["group-stuck:g"]), (None, ["group-stuck:g"])]
 )
@@ -132,6 +136,7 @@ def test_partition_without_an_offset_is_not_stuck_behind_an_open_transaction(
     assert [page.key for page in replay(source, NO_LIMITS, tmp_path, RUN)[0]] == keys
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("resumes_at", "alerts"), [(420, 0), (inf, 1)])
 def test_pending_period_pauses_while_the_offsets_cannot_be_read(
     tmp_path, monkeypatch, resumes_at, alerts
@@ -153,6 +158,7 @@ def test_pending_period_pauses_while_the_offsets_cannot_be_read(
     assert [(page.key, page.fired_at > 800) for page in others] == [("group-stuck:g", True)] * alerts
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", ["commit", "offsets deleted", "records expired"])
 def test_stall_ends_without_any_change_of_members(tmp_path, monkeypatch, ending) -> None:
     ends = BUSY if ending == "commit" else [each for each in BUSY if each[0] <= 400]

@@ -68,6 +68,7 @@ WANTED: Final = {
 """The kind and severity of each incident's alert, and the minutes after which it is wanted."""
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["plain"])
 @pytest.mark.parametrize(
     ("runs", "slack_s"),
@@ -129,6 +130,7 @@ def test_group_why_counts_the_members_that_left_after_the_last_commit(name: str,
     assert diagnose_lag(diagnose(name, 1_200))[0].last_commit.departures == departures
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
@@ -150,6 +152,7 @@ def last_state(directory: Path, start: float, end: float, *names: str) -> Cluste
     return replay(RecordedCluster(*names), NO_LIMITS, directory, WatcherRun(start, end, 5, False))[1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "status"),
     [
@@ -169,6 +172,7 @@ def test_topic_that_nobody_reads_is_a_note_and_does_not_decide_the_state(tmp_pat
     assert detail.lag >= note.impact.records > 400
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["stuck-new-partition", "stuck-memberless"])
 def test_state_of_a_partly_stuck_group_agrees_with_its_problem(tmp_path: Path, name: str) -> None:
     assert status_cell(last_state(tmp_path, 0, 400, name).groups.details[name]).text == "STUCK"
@@ -183,12 +187,14 @@ def test_whoever_starts_ktui_after_a_page_is_shown_the_group(tmp_path: Path, nam
     assert name in next(problem_list_lines(state.problems, EPOCH + 810, limit=None))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["cold-partition", "share-lone-job"])
 def test_lookalike_alerts_without_an_allowance(tmp_path: Path, name: str) -> None:
     pages, _ = replay(RecordedCluster(name), NO_LIMITS, tmp_path, WatcherRun(0, 540, 5, True))
     assert [page.key for page in pages] == [f"group-stuck:{name}"]
 
 
+@pytest.mark.slow
 def test_group_that_keeps_up_or_catches_up_is_never_listed(tmp_path: Path, monkeypatch) -> None:
     names = (
         "aborted-without-offset",
@@ -212,6 +218,7 @@ def test_group_that_keeps_up_or_catches_up_is_never_listed(tmp_path: Path, monke
     assert listed == {"group-stuck:hung"}
 
 
+@pytest.mark.slow
 def test_problem_of_a_partition_without_an_offset_names_it_and_its_backlog(tmp_path: Path) -> None:
     (problem,) = last_state(tmp_path, 300, 720, "stuck-new-partition").problems.problems
 
@@ -231,6 +238,7 @@ def test_time_lag_of_a_share_group_is_not_the_age_of_a_finished_job(tmp_path: Pa
     assert 30 <= detail.behind_s <= 40
 
 
+@pytest.mark.slow
 def test_watcher_that_starts_after_a_streams_group_became_not_ready_alerts(tmp_path: Path) -> None:
     pages, _ = replay(
         RecordedCluster("streams-not-ready"), NO_LIMITS, tmp_path, WatcherRun(600, 800, 5, True)
@@ -238,6 +246,7 @@ def test_watcher_that_starts_after_a_streams_group_became_not_ready_alerts(tmp_p
     assert [page.key for page in pages] == ["group-stuck:streams-not-ready"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("at", [500, 735, 860, 1_020])
 def test_new_console_is_not_all_clear_about_a_stuck_group(tmp_path: Path, at: int) -> None:
     without_logged_commit = {"stuck-new-partition", "share-stuck"}  # Their stalls must be observed first.
@@ -261,12 +270,14 @@ def test_group_that_reads_one_partition_after_another_is_not_said_to_have_stoppe
     assert "stopped" not in message
 
 
+@pytest.mark.slow
 def test_allowance_does_not_declare_that_a_group_must_run(tmp_path: Path) -> None:
     limits = ProblemLimits((("*", 5 * MINUTE),))
     run = WatcherRun(0, END_AT, 30, True)
     assert replay(RecordedCluster("dead-memberless", "dead-before-start"), limits, tmp_path, run)[0] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("release", "more"),
     [

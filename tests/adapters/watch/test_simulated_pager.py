@@ -15,6 +15,7 @@ from tests.support.seeds import chosen_seed
 SEED = chosen_seed()
 
 
+@pytest.mark.slow
 def test_three_busy_hours_on_stub_brokers_raise_exactly_the_documented_alerts(tmp_path: Path) -> None:
     schedule = Schedule(1, 3 * HOUR, groups=10, intervals=(30,), pause_s=2 * MINUTE)
     incidents = {"dead consumer", "crash loop", "stuck partition", "slow consumer", "retention"}
@@ -23,6 +24,7 @@ def test_three_busy_hours_on_stub_brokers_raise_exactly_the_documented_alerts(tm
     assert list(mistakes(schedule, simulate(schedule.world, tmp_path, uses_sockets=True))) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stopped_at", [570, 610, 650])
 def test_maintenance_on_old_timestamps_raises_no_alert_if_the_watcher_restarts(stopped_at, tmp_path) -> None:
     group = Group("billing", 1, partitions=1, per_s=10, commit_s=5, timestamp_shift_s=-15 * MINUTE)
@@ -36,6 +38,7 @@ def test_maintenance_on_old_timestamps_raises_no_alert_if_the_watcher_restarts(s
     assert simulate(World({group.name: group}, runs=runs), tmp_path, uses_sockets=False) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hung_at", [575, 595, 610])
 def test_consumer_that_hangs_as_the_watcher_restarts_is_reported_as_stuck(hung_at, tmp_path) -> None:
     group = Group("billing", 1, partitions=2, per_s=10, commit_s=5)
@@ -50,6 +53,7 @@ def test_consumer_that_hangs_as_the_watcher_restarts_is_reported_as_stuck(hung_a
     assert [page.key for page in pages] == ["group-stuck:billing"]
 
 
+@pytest.mark.slow
 def test_consumer_that_commits_less_often_after_a_watcher_restart_raises_no_alert(tmp_path) -> None:
     group = Group("billing", 1, partitions=2, per_s=10, commit_s=5)
     group.reset(-2 * HOUR, 0)
@@ -63,6 +67,7 @@ def test_consumer_that_commits_less_often_after_a_watcher_restart_raises_no_aler
     assert simulate(World({group.name: group}, runs=runs), tmp_path, uses_sockets=False) == []
 
 
+@pytest.mark.slow
 def test_two_absences_do_not_add_up_to_one_pending_period(tmp_path: Path) -> None:
     group = Group("billing", 1, partitions=1, per_s=10, commit_s=5)
     group.reset(-2 * HOUR, 0)
@@ -76,6 +81,7 @@ def test_two_absences_do_not_add_up_to_one_pending_period(tmp_path: Path) -> Non
     assert simulate(world, tmp_path, uses_sockets=False) == []
 
 
+@pytest.mark.slow
 def test_stall_has_one_grace_period_however_often_the_members_return(tmp_path: Path) -> None:
     group = Group("billing", 1, partitions=1, per_s=10, commit_s=5)
     group.reset(-2 * HOUR, 0)
@@ -110,6 +116,7 @@ def test_fifty_groups_raise_exactly_the_documented_alerts(
     assert not (found := list(mistakes(schedule, pages))), "\n".join(found)
 
 
+@pytest.mark.slow
 def test_crash_loop_that_commits_a_little_in_each_run_alerts_once(tmp_path: Path) -> None:
     group = Group("billing", 1, partitions=1, per_s=10, commit_s=5)
     group.reset(-2 * HOUR, 0)
@@ -122,6 +129,7 @@ def test_crash_loop_that_commits_a_little_in_each_run_alerts_once(tmp_path: Path
     assert [page.key for page in simulate(world, tmp_path, uses_sockets=False)] == ["group-behind:billing"]
 
 
+@pytest.mark.slow
 def test_alert_of_a_job_resolves_after_its_run_even_if_the_watcher_restarts(tmp_path: Path) -> None:
     group = Group(
         "export", 1, partitions=1, per_s=10, commit_s=5, timestamp_shift_s=-15 * MINUTE, allowance_s=900
@@ -140,6 +148,7 @@ def test_alert_of_a_job_resolves_after_its_run_even_if_the_watcher_restarts(tmp_
     assert 1_920 < page.resolved_at < 2_200
 
 
+@pytest.mark.slow
 def test_job_that_finishes_while_the_watcher_restarts_raises_no_alert(tmp_path: Path) -> None:
     group = Group(
         "export", 1, partitions=2, per_s=0.5, commit_s=30, timestamp_shift_s=-22 * MINUTE, allowance_s=900

@@ -99,6 +99,7 @@ def test_cluster_health_is_recorded_as_partly_unknown_while_the_controller_is_un
     assert [one.state for one in read_health_history("prod").periods] == [HealthState.PARTLY_KNOWN]
 
 
+@pytest.mark.slow
 def test_stuck_groups_beyond_the_first_fifty_share_one_summary_alert() -> None:
     with ScriptedWatcher() as watcher:
         news = watcher.show(stuck(range(60)), 400)
@@ -112,6 +113,7 @@ def test_stuck_groups_beyond_the_first_fifty_share_one_summary_alert() -> None:
         ]  # fmt: skip
 
 
+@pytest.mark.slow
 def test_critical_alert_is_sent_individually_even_if_warnings_have_reached_the_alert_limit() -> None:
     with ScriptedWatcher() as watcher:
         assert rows(watcher.show(stuck(amber=range(52)), 400))[50:] == ["firing amber group-stuck:*"]
@@ -126,6 +128,7 @@ def test_warning_escalates_to_critical_even_if_the_limit_of_critical_alerts_is_r
         assert rows(watcher.show(stuck([*range(51), 60]), 60)) == ["firing red group-stuck:g60"]
 
 
+@pytest.mark.slow
 def test_summary_alert_for_stuck_groups_stays_critical_while_one_group_has_unknown_lag() -> None:
     ambers = stuck(range(50), range(100, 151))
     with ScriptedWatcher() as watcher:
@@ -232,6 +235,7 @@ async def test_watcher_restores_alerts_and_health_history_saved_by_the_first_ktu
         ]  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_restarted", [False, True])
 def test_cluster_id_change_fires_an_alert_that_resolves_after_an_hour(is_restarted: bool) -> None:
     old = replace(small(), cluster_id="old-id")

@@ -69,6 +69,7 @@ async def test_zookeeper_tls_connects_to_a_trusted_server_with_or_without_a_clie
     assert len(found.brokers) == 3
 
 
+@pytest.mark.slow
 async def test_concurrent_zookeeper_reads_over_tls_complete_without_waiting_for_the_next_ping() -> None:
     async with serving() as server:
         session = KazooSession(server.ensemble, replace(config(), session_timeout_s=300))
@@ -80,6 +81,7 @@ async def test_concurrent_zookeeper_reads_over_tls_complete_without_waiting_for_
         await session.close()
 
 
+@pytest.mark.slow
 async def test_untrusted_zookeeper_server_certificate_is_rejected() -> None:
     async with serving() as server:
         error = await failure(server, config(trusts=False))
@@ -87,6 +89,7 @@ async def test_untrusted_zookeeper_server_certificate_is_rejected() -> None:
     assert error.reason.startswith("the server's certificate was rejected: ")
 
 
+@pytest.mark.slow
 async def test_zookeeper_server_certificate_for_another_hostname_is_rejected() -> None:
     async with serving("elsewhere.pem") as server:
         error = await failure(server, config())
@@ -94,6 +97,7 @@ async def test_zookeeper_server_certificate_for_another_hostname_is_rejected() -
     assert "certificate was rejected" in error.reason
 
 
+@pytest.mark.slow
 async def test_tls_connection_to_a_plaintext_zookeeper_port_reports_that_the_port_does_not_use_tls() -> None:
     async with serving(None) as server:
         error = await failure(server, config(), timeout_s=1)
@@ -101,6 +105,7 @@ async def test_tls_connection_to_a_plaintext_zookeeper_port_reports_that_the_por
     assert "does not use TLS" in error.reason
 
 
+@pytest.mark.slow
 async def test_plaintext_connection_to_a_zookeeper_tls_port_suggests_tls() -> None:
     async with serving() as server:
         error = await failure(server, NO_ZK_CONFIG)

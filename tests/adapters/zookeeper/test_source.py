@@ -356,6 +356,7 @@ async def test_new_zookeeper_session_is_opened_after_a_sasl_failure_ends_the_pre
     await watched.until(lambda: len(watched.tree.sessions) == 2 and not watched.faults)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["polled"])
 async def test_leader_change_in_a_topic_on_screen_is_reported_without_waiting_for_a_full_reload(
     tree: Tree, start: Callable[..., Watched]
@@ -396,6 +397,7 @@ async def test_partitions_added_while_disconnected_from_zookeeper_are_reported(w
     await watched.until(lambda: not watched.faults)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["told"])
 async def test_partition_state_change_during_a_full_zookeeper_reload_is_still_reported(
     tree: Tree, start: Callable[..., Watched]

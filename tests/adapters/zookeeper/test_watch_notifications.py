@@ -16,6 +16,8 @@ from ktui.adapters.zookeeper.topics.pipeline import MAX_IN_FLIGHT
 from tests.adapters.zookeeper.tree import WRITTEN_AT_MS, Tree
 from tests.adapters.zookeeper.watched import Watched
 
+pytestmark = pytest.mark.slow
+
 TREES = ("/brokers/topics", "/config", "/kafka-acl", "/kafka-acl-extended", "/feature")
 TOPICS = 100
 ROWS = 20

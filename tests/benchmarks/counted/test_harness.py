@@ -48,16 +48,19 @@ def count(scenario):
     return bench.count(Session({"one": scenario}, SMALL), {"one"}, Path(sys.executable), ["calls"])["one"]
 
 
+@pytest.mark.slow
 def test_threads_take_turns_by_virtual_time_however_long_they_compute():
     output = subprocess.check_output([sys.executable, "-c", THREADS], cwd=ROOT, text=True)
     assert output.split() == ["500000", "1", "0", "7200"]
 
 
+@pytest.mark.slow
 def test_thread_of_a_pool_can_use_another_pool():
     command = [sys.executable, "-c", NESTED_POOLS]
     assert subprocess.check_output(command, cwd=ROOT, timeout=PROCESS_PATIENCE_S).split() == [b"1", b"2"]
 
 
+@pytest.mark.slow
 def test_counts_of_a_command_repeat():
     first, second = (count(command("topic list", "events", 20)) for _ in range(2))
     assert first == pytest.approx(second, rel=0.001)
@@ -65,11 +68,13 @@ def test_counts_of_a_command_repeat():
     assert first["bytes"] > first["requests"] > first["round trips"] > 0
 
 
+@pytest.mark.slow
 def test_scenario_fails_if_its_work_was_not_done():
     with pytest.raises(ScenarioError, match="events"):
         count(command("--version", "events"))
 
 
+@pytest.mark.slow
 def test_scenario_fails_if_nothing_was_counted():
     def idle(ktui):
         with ktui.measure() as counts:

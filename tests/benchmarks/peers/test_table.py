@@ -148,6 +148,7 @@ def test_manual_omits_what_was_not_measured_and_explains_its_keys(tmp_path, monk
     assert legend["memory"].endswith(", MB")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("version", "kept"), [("1", ["small", "large"]), ("2", [])])
 def test_partial_run_keeps_only_results_of_the_same_version(tmp_path, version, kept) -> None:
     (path := tmp_path / "figures.json").write_text(json.dumps(DOCUMENT))

@@ -72,6 +72,7 @@ def test_every_permission_required_by_an_operation_is_documented(name: str) -> N
         assert ", or ".join(enough) in documented
 
 
+@pytest.mark.slow
 def test_every_permission_named_in_the_code_is_in_the_permission_registry() -> None:
     known = {
         grant.text for use in READ_ACCESS for grant in (*use.needs, *((use.instead,) if use.instead else ()))

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from ktui.tui.actions.commands import BY_WORD, COMMANDS
 from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.actions.page_stack import Location
@@ -49,6 +51,7 @@ def test_colon_commands_from_earlier_releases_keep_their_meaning() -> None:
         assert BY_WORD[word].name == OLDER_NAMES.get(name or word, name or word)
 
 
+@pytest.mark.slow
 def test_key_bindings_accept_command_names_from_earlier_releases(tmp_path: Path) -> None:
     for name in NAMES.split():
         current = OLDER_NAMES.get(name, name)

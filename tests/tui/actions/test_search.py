@@ -56,6 +56,7 @@ def test_command_search_ranks_the_right_command_first_for_a_natural_phrase(query
     assert search(query)[0].command.name == name
 
 
+@pytest.mark.slow
 def test_command_search_ranks_a_command_first_if_the_query_is_its_exact_name() -> None:
     first = {word: (search(word)[0].command.name, each.name) for each in COMMANDS for word in each.aliases}
     assert {word: names for word, names in first.items() if names[0] != names[1]} == {}
@@ -66,6 +67,7 @@ def test_command_search_finds_nothing_for_scattered_letters_or_a_blank_query() -
     assert search("  ") == []
 
 
+@pytest.mark.slow
 def test_command_that_skips_confirmation_is_found_only_by_searching_its_exact_name() -> None:
     assert {each.name for each in COMMANDS if each.skips_plan} == {
         "restart-connector", "pause-connector", "resume-connector",

@@ -89,6 +89,7 @@ def test_command_bar_opens_a_topic_whose_name_is_also_a_command_synonym_or_abbre
     assert parse(name, kraft([topic(name)])) == parse(f"topic {name}")
 
 
+@pytest.mark.slow
 async def test_table_commands_such_as_sort_and_filter_run_from_the_command_bar() -> None:
     async with console(small()) as ui:
 
@@ -113,6 +114,7 @@ async def test_table_commands_such_as_sort_and_filter_run_from_the_command_bar()
         await ui.until(lambda: ui.app.page_stack.here.subject == "payments")
 
 
+@pytest.mark.slow
 def test_command_bar_caps_the_number_of_topic_completions() -> None:
     found = completions("topic topic-0409", large(66_667, 3), may_change=True)
     assert found[0] == "topic topic-040900"

@@ -10,6 +10,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("commands", "expected"),
     [

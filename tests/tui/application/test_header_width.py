@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import re
 
+import pytest
+
 from tests.tui.builders import kraft, partition, topic, without_broker_2
 from tests.tui.harness import console
+
+pytestmark = pytest.mark.slow
 
 
 async def test_header_replaces_a_long_topic_name_with_a_count_only_in_a_narrow_terminal() -> None:

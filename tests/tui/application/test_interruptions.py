@@ -67,6 +67,7 @@ def check_what_remains(root: Path) -> list[str]:
     return messages
 
 
+@pytest.mark.slow
 def test_every_long_running_operation_has_an_interruption_test() -> None:
     """A new operation needs only an example. Any other new work must be tracked, and added to `interruptions.py`."""
     files = (path for package in ("adapters", "tui") for path in (ROOT / package).rglob("*.py"))
@@ -74,6 +75,7 @@ def test_every_long_running_operation_has_an_interruption_test() -> None:
     assert {name: count for name, count in calls.items() if count} == COVERED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("program", "way"), CASES)
 def test_quitting_reports_all_interrupted_operations_and_removes_partial_files(
     program: str, way: str, tmp_path: Path

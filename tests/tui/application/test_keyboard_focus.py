@@ -15,6 +15,8 @@ from ktui.widgets.forms.form import FormScreen
 from tests.tui.builders import kraft, small
 from tests.tui.harness import Console, console
 
+pytestmark = pytest.mark.slow
+
 
 async def click_on(ui: Console, part: str) -> None:
     row = next(at for at, line in enumerate(ui.lines) if part in line)

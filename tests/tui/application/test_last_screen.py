@@ -1,7 +1,11 @@
 from __future__ import annotations
 
+import pytest
+
 from tests.tui.builders import small
 from tests.tui.harness import console
+
+pytestmark = pytest.mark.slow
 
 
 async def test_minus_key_toggles_between_the_last_two_screens_and_keeps_their_back_history():

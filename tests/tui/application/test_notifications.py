@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ktui.tui.application.notifications import MIN_DISPLAY_S, PERSISTENT_TIMEOUT_S, REFUSED
 from tests.tui.builders import small
 from tests.tui.harness import console
+
+pytestmark = pytest.mark.slow
 
 
 async def test_key_press_dismisses_an_error_notification_only_after_a_minimum_display_time() -> None:

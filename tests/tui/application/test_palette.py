@@ -16,6 +16,8 @@ from ktui.tui.application.palette import MAX_TOPIC_RESULTS, TopicProvider, searc
 from tests.tui.builders import kraft, large, small, topic
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 
 async def test_command_palette_lists_every_command_available_on_the_current_screen() -> None:
     async with console(small()) as shown:

@@ -12,6 +12,7 @@ from tests.tui.harness import console
 from tests.tui.rate_builders import busy
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("screen", "redraws"), [("topics", 0), ("overview", 0), ("brokers", 1), ("latency", 1)]
 )

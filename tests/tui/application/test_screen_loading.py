@@ -10,6 +10,8 @@ import pytest
 from tests.tui.builders import small
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("command", "module"), [("upgrade", "upgrades.view"), ("dead-letters", "dlq.choice")]

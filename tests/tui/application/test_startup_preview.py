@@ -41,6 +41,7 @@ def shown(text: str, size: tuple[int, int]) -> list[str]:
     return [line.rstrip() for line in emulator.lines]
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["*size0", "*missing-size2"])
 @pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize(

@@ -11,6 +11,8 @@ from tests.tui.builders import small, without_broker_2
 from tests.tui.scripted_tail import patch_tails, record
 from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def tails(monkeypatch):

@@ -11,6 +11,8 @@ from ktui.tui.views.topics import rows as topics
 from tests.tui import production_builders
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("screen", "prompt", "text"),

@@ -15,12 +15,14 @@ def heights(rates: RatesSnapshot, name: str = "t") -> list[int]:
     return ["▁▂▃▄▅▆▇█·".index(bar) for bar in draw(rates, name, 15).strip()]
 
 
+@pytest.mark.slow
 def test_span_grows_from_a_second_per_cell_to_15_minutes() -> None:
     seen = list(watch({"t": [50] * 1_000}))
     assert [span_s(seen[at], 15) for at in (2, 20, 100, 500, 999)] == [15, 30, 120, 600, 900]
     assert (heights(seen[2]), heights(seen[-1])) == ([4] * 3, [4] * 15)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rate", [1, 10, 1_000])
 def test_threefold_change_shows_at_any_rate_and_chance_does_not(rate: int) -> None:
     rng = Random(rate)
@@ -50,6 +52,7 @@ def test_partly_measured_time_is_a_gap_and_its_backlog_flattens_nothing() -> Non
     assert heights(cluster.view) == [4] * 4 + [8] * 4 + [4, 7, 4, 4]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("watched_s", [40, 340], ids=["recent", "only in ten-second frames"])
 @pytest.mark.parametrize("phase_s", range(10))
 def test_failover_of_eight_seconds_leaves_a_gap_wherever_it_falls(phase_s: int, watched_s: int) -> None:

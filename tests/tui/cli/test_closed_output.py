@@ -17,6 +17,7 @@ FULL = "/dev/full"
 COMMANDS = ("--version", "--help", "completion bash")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", COMMANDS)
 @pytest.mark.parametrize("lost", [">&-", "2>&-", "<&- >&- 2>&-", "2>/dev/full", "| true"])
 def test_closed_output_does_not_change_the_exit_code(command: str, lost: str) -> None:
@@ -24,6 +25,7 @@ def test_closed_output_does_not_change_the_exit_code(command: str, lost: str) ->
     assert (done.returncode, done.stderr.count("Traceback")) == (0, 0), done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", COMMANDS)
 def test_output_to_a_full_disk_is_an_error(command: str) -> None:
     done = shell(f"ktui {command} >{FULL}")

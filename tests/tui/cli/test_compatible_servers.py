@@ -63,6 +63,7 @@ async def read_snapshot(server: Foreign) -> ClusterSnapshot:
         return await cluster.snapshot()
 
 
+@pytest.mark.slow
 @each_way
 async def test_status_gives_a_reason_for_each_unavailable_api(how: int | None) -> None:
     with refusing(how) as server:
@@ -128,6 +129,7 @@ async def test_doctor_reaches_every_broker_when_all_share_one_address(how: int |
     assert all(finding.is_ok for finding in found)
 
 
+@pytest.mark.slow
 async def test_lack_of_permission_to_describe_log_dirs_does_not_affect_unrelated_data() -> None:
     """Hidden topics can be detected only from the log directories. Nothing else depends on them."""
     with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
@@ -135,6 +137,7 @@ async def test_lack_of_permission_to_describe_log_dirs_does_not_affect_unrelated
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
+@pytest.mark.slow
 async def test_check_for_topics_hidden_by_acls_is_inconclusive_if_describe_log_dirs_is_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -157,6 +160,7 @@ async def test_check_for_topics_hidden_by_acls_is_inconclusive_if_describe_log_d
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
+@pytest.mark.slow
 async def test_all_topics_and_brokers_are_read_even_if_the_server_throttles_requests() -> None:
     with Foreign(dict.fromkeys(OPTIONAL, MISSING), throttle_ms=100) as server:
         snapshot = await read_snapshot(server)
@@ -169,6 +173,7 @@ def shell(address: Address, *words: str) -> subprocess.CompletedProcess[str]:
     return run_command(command)
 
 
+@pytest.mark.slow
 def test_unsupported_api_is_a_one_line_error_with_exit_code_1() -> None:
     with refusing(INVALID_REQUEST) as server:
         result = shell(server.address, "acl", "list")

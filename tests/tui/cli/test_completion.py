@@ -33,6 +33,7 @@ def test_completion_script_is_valid_for_its_shell(shell: str) -> None:
         subprocess.run([shell, "-n"], input=done.stdout, text=True, check=True, timeout=PROCESS_PATIENCE_S)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "place", "expected"),
     [("ktui sta", 1, "status"), ("ktui topic de", 2, "describe"), ("ktui status --js", 2, "--json")],
@@ -42,6 +43,7 @@ def test_shell_completion_offers_commands_and_options(words: str, place: int, ex
     assert f"plain,{expected}" in done.stdout.split()
 
 
+@pytest.mark.slow
 def test_shell_completion_offers_profile_names() -> None:
     config_path().parent.mkdir(parents=True)
     config_path().write_text("[profiles.prod-eu]\nzookeeper = 'h:1'\n[profiles.test]\nzookeeper = 'h:1'\n")
@@ -55,6 +57,7 @@ def test_completion_refuses_an_unknown_shell_and_lists_the_supported_ones() -> N
     assert "bash" in done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "kind"),
     [
@@ -76,6 +79,7 @@ def test_paths_are_left_to_the_shell(words: str, kind: str | None) -> None:
     assert done.stdout.split() == ([f"{kind},cl"] if kind else [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("shell", "option", "setup"),
     [
@@ -97,6 +101,7 @@ def test_tab_completes_a_file_name_in_a_real_shell(shell, option, setup, tmp_pat
         terminal.wait_for(lambda lines: any(re.search("client.properties +--json", line) for line in lines))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("shell", "option"), [("bash", "--norc"), ("zsh", "-f")])
 def test_tab_completes_after_colons_and_equals_signs(shell, option, tmp_path, monkeypatch) -> None:
     if not (program := shutil.which(shell)):
@@ -112,6 +117,7 @@ def test_tab_completes_after_colons_and_equals_signs(shell, option, tmp_path, mo
         terminal.wait_for("saved.gz --log-level=debug")
 
 
+@pytest.mark.slow
 def test_bash_completes_after_a_tilde_a_separator_and_a_redirection(tmp_path, monkeypatch) -> None:
     (tmp_path / "lines.txt").touch()
     (tmp_path / "bin").symlink_to(Path(sys.executable).parent)
@@ -152,6 +158,7 @@ def offered(line: str) -> list[str]:
     return [each.partition(",")[2] for each in done.stdout.splitlines() if each]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "values"),
     [
@@ -174,6 +181,7 @@ def test_fixed_values_are_completed(line: str, values: list[str]) -> None:
     assert offered(line) == values
 
 
+@pytest.mark.slow
 def test_names_that_a_list_saved_are_completed_without_connecting() -> None:
     with Foreign() as server:
         cluster = f"-b {server.address}"
@@ -191,6 +199,7 @@ def test_names_that_a_list_saved_are_completed_without_connecting() -> None:
         assert not server.received
 
 
+@pytest.mark.slow
 def test_console_saves_the_names_when_it_closes() -> None:
     with Foreign() as server:
         words = [sys.executable, "-m", "ktui", "--screen", "topics", "-b", str(server.address)]
@@ -202,6 +211,7 @@ def test_console_saves_the_names_when_it_closes() -> None:
     assert offered(f"tail -b {server.address} ") == ["orders"]
 
 
+@pytest.mark.slow
 def test_completion_runs_no_command_of_the_profile(tmp_path: Path) -> None:
     config_path().parent.mkdir(parents=True)
     config_path().write_text(f"""
@@ -252,6 +262,7 @@ SHELLS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("shell", "names"),
     [
@@ -290,6 +301,7 @@ def test_real_shell_inserts_any_name_as_text(shell, names, tmp_path, monkeypatch
     assert got.read_text().replace("--group=", "").splitlines() == [*names.values()]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shell", ["bash", "zsh"])
 def test_real_shell_inserts_a_profile_name_as_one_word(shell, tmp_path, monkeypatch) -> None:
     option, setup = SHELLS[shell]

@@ -45,6 +45,7 @@ def table(width, **cells):
     return [*fitted_lines(columns, width, "", is_coloured=False)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [40, 80, 120])
 def test_any_table_fits_and_loses_no_value(width):
     generator = random.Random(width)
@@ -133,6 +134,7 @@ def test_message_survives_the_removal_of_the_installation(monkeypatch):
     assert fit_text("word " * 20) == "word " * 20
 
 
+@pytest.mark.slow
 def test_errors_and_a_piped_tail_do_not_load_rich():
     _, loaded = loaded_by(f"import ktui.tui.cli.fitting.prose, ktui.tui.cli.records.tail_runner; {REPORT}")
     assert "rich" not in loaded
@@ -155,6 +157,7 @@ def test_tail_cuts_headers_before_the_value():
     assert "0" * 55 in text_line(record, None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pipe", "columns", "is_fitted"), [("", 60, True), ("| cat", 60, False)])
 def test_only_text_for_a_terminal_is_fitted(pipe, columns, is_fitted):
     script = (

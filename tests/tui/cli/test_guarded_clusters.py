@@ -117,6 +117,7 @@ async def test_only_enforced_safeguards_refuse_a_change(profiles, options, guard
     assert ("orders" in kafka.topics) is bool(guards)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("cluster", "expected"), [(ID, "p0"), (ID.replace("-a", "-b"), None)])
 async def test_audit_log_names_the_recognized_profile(cluster, expected, tmp_path):
     EXAMPLES["delete-topic"].prepare(kafka := SimulatedCluster())
@@ -169,6 +170,7 @@ def is_guarded(cluster_id: str, at: str = "elsewhere.invalid:1") -> bool:
     return bool(recognize(from_options("-b", at), cluster_id))
 
 
+@pytest.mark.slow
 def test_profile_protects_every_cluster_that_it_has_led_to_until_it_expects_one():
     target_with(PRODUCTION)
     assert (is_guarded("a"), is_guarded("a", "127.0.0.1:1")) == (False, True)
@@ -323,6 +325,7 @@ def test_schema_change_has_the_safeguards_of_the_profile_of_its_registry(
     assert with_safeguards(targets[0], "other" if words else None).is_locked is is_refused
 
 
+@pytest.mark.slow
 def test_worker_of_a_profile_that_has_never_connected_has_its_safeguards_and_masks():
     def connector(*words: str):
         return run_command(ktui("connector", *words, "--kafka-connect", worker.url))
@@ -359,12 +362,14 @@ async def test_connector_trace_has_the_masks_of_the_cluster_of_its_worker(report
     assert ("4111" in (await worker.connectors())[0].trace) is is_shown
 
 
+@pytest.mark.slow
 async def test_header_names_the_profile_and_its_lock():
     async with console(replace(small(), cluster_id="cluster-a"), target=target_with(ID + PRODUCTION)) as ui:
         header = ui.text.splitlines()[0]
         assert ("p0" in header, "prod" in header.lower(), "locked" in header) == (True, True, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("profile", "cluster_id"), [(OPTED_OUT, "cluster-a"), (ID, "cluster-a"), (ID, "other")]
 )
@@ -382,6 +387,7 @@ async def test_startup_preview_has_the_same_header_as_the_console(profile, clust
         assert screen.lines[0].rstrip() == ui.lines[0]
 
 
+@pytest.mark.slow
 async def test_open_records_screen_follows_the_masks_of_the_cluster_that_responds():
     target = target_with(ID + MASKED)
     async with console(target=target, mask_rules=target.mask_rules, linked=Location("tail", "orders")) as ui:

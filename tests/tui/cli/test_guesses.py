@@ -153,6 +153,7 @@ def test_nothing_is_suggested_if_nothing_is_close(line: str) -> None:
     assert re.fullmatch(r"No such \w+:? \S+ \(see .*--help\)", usage_error(line))
 
 
+@pytest.mark.slow
 def test_every_phrase_leads_to_a_command_that_exists() -> None:
     for phrase, meant in SAME_COMMANDS.items():
         name = " t" if meant in ("tail", "produce") else " 1" if meant.endswith("--broker") else ""

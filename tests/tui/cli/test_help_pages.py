@@ -109,6 +109,7 @@ def test_help_of_a_simple_command_fits_two_screens() -> None:
     assert len(PAGES["topic create"].get_help().splitlines()) <= 48
 
 
+@pytest.mark.slow
 def test_limits_and_durations_are_in_words() -> None:
     assert "[default: 10s; 0.1s to 1h]" in " ".join(connection_page().split())
     assert "[default: 50000; 1 to 1,000,000]" in " ".join(PAGES["topic keys"].get_help().split())
@@ -126,6 +127,7 @@ def test_top_level_help_lists_each_command_with_its_summary_under_a_category() -
             assert f"\n  {path:<11}  {command_summary(page.command)}\n" in text
 
 
+@pytest.mark.slow
 def test_topic_command_prints_its_help_if_no_subcommand_is_given() -> None:
     done = ktui("topic")
     assert (done.returncode, done.stdout) == (2, "")

@@ -77,6 +77,7 @@ def test_log_file_option_is_rejected_if_the_path_is_not_writable(tmp_path: Path)
         start_log(str(tmp_path / "no" / "log"))
 
 
+@pytest.mark.slow
 def test_debug_log_records_a_refused_connection_without_the_sasl_password(tmp_path: Path) -> None:
     settings = tmp_path / "client.properties"
     settings.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config={JAAS}\n")
@@ -91,6 +92,7 @@ def test_debug_log_records_a_refused_connection_without_the_sasl_password(tmp_pa
     assert "hunter2" not in written + done.stdout + done.stderr
 
 
+@pytest.mark.slow
 def test_unknown_log_level_exits_2_with_a_one_line_error() -> None:
     done = subprocess.run(
         ktui("status", "-b", "x:1"),

@@ -10,6 +10,8 @@ import pytest
 
 from tests.support.patience import PROCESS_PATIENCE_S
 
+pytestmark = pytest.mark.slow
+
 PROGRAM = """
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.output import AsyncStdout

@@ -10,6 +10,8 @@ import pytest
 from ktui.tui.profiles.config import config_path
 from tests.tui.cli.ktui_runner import ktui
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def marker(tmp_path: Path) -> Path:

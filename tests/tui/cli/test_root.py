@@ -24,6 +24,7 @@ def test_version_option_prints_the_version(arguments: list[str]) -> None:
     assert done.stdout.startswith("ktui ")
 
 
+@pytest.mark.slow
 def test_help_lists_the_main_commands_and_the_connection_options() -> None:
     done = ktui("--help")
     assert done.returncode == 0
@@ -31,6 +32,7 @@ def test_help_lists_the_main_commands_and_the_connection_options() -> None:
         assert word in done.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -59,6 +61,7 @@ def test_usage_error_is_one_line_with_exit_code_2(arguments: list[str], message:
     assert "Traceback" not in done.stderr
 
 
+@pytest.mark.slow
 def test_status_reports_a_connect_failure_for_each_unreachable_bootstrap_server() -> None:
     done = ktui("status", "--json", "-b", f"{closed_port()},{closed_port(1)}", "--timeout", "3")
     assert (done.returncode, done.stdout) == (2, "")
@@ -67,12 +70,14 @@ def test_status_reports_a_connect_failure_for_each_unreachable_bootstrap_server(
     assert done.stderr.count("\n") == 1
 
 
+@pytest.mark.slow
 def test_status_reports_a_name_resolution_failure_for_an_unresolvable_host() -> None:
     done = ktui("status", "-b", "no..such.invalid:9092", "--timeout", "5")
     assert done.returncode == 2
     assert "no..such.invalid:9092: name: " in done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["-b"])
 @pytest.mark.parametrize("option", ["-b", "-z"])
 def test_status_exits_2_if_the_server_accepts_the_connection_but_never_responds(option: str) -> None:
@@ -92,6 +97,7 @@ def test_status_exits_2_with_a_connection_error_if_zookeeper_is_unreachable() ->
     assert f"{closed_port()}: connect: " in done.stderr
 
 
+@pytest.mark.slow
 def test_bootstrap_server_can_be_given_before_the_command_or_in_the_environment() -> None:
     for done in (
         ktui("-b", closed_port(), "status", "--timeout", "2"),
@@ -101,6 +107,7 @@ def test_bootstrap_server_can_be_given_before_the_command_or_in_the_environment(
         assert f"{closed_port()}: connect: " in done.stderr
 
 
+@pytest.mark.slow
 def test_console_refuses_to_start_without_a_terminal() -> None:
     done = ktui("-b", closed_port())
     assert (done.returncode, done.stdout) == (2, "")
@@ -108,6 +115,7 @@ def test_console_refuses_to_start_without_a_terminal() -> None:
     assert done.stderr.count("\n") == 1
 
 
+@pytest.mark.slow
 def test_the_log_goes_to_a_file_and_never_to_the_terminal(tmp_path: Path) -> None:
     log = tmp_path / "ktui.log"
     done = ktui("status", "-b", closed_port(), "--timeout", "2", "--log-file", str(log))
@@ -116,6 +124,7 @@ def test_the_log_goes_to_a_file_and_never_to_the_terminal(tmp_path: Path) -> Non
     assert done.stderr.count("\n") == 1
 
 
+@pytest.mark.slow
 def test_command_exits_quietly_on_a_closed_pipe() -> None:
     with subprocess.Popen(
         [sys.executable, "-m", "ktui", "--help"], stdout=subprocess.PIPE, stderr=subprocess.PIPE
@@ -127,6 +136,7 @@ def test_command_exits_quietly_on_a_closed_pipe() -> None:
         assert process.wait(PROCESS_PATIENCE_S) in (0, 1)
 
 
+@pytest.mark.slow
 def test_connection_error_prints_nothing_on_stdout_in_json_mode() -> None:
     address = closed_port()
     done = ktui("topic", "list", "--json", "-b", address, "--timeout", "2")
@@ -135,6 +145,7 @@ def test_connection_error_prints_nothing_on_stdout_in_json_mode() -> None:
     assert address in done.stderr
 
 
+@pytest.mark.slow
 def test_user_without_a_home_directory_gets_a_config_error_instead_of_a_traceback() -> None:
     unknown = (
         "import os, pwd; pwd.getpwuid = {}.__getitem__; del os.environ['HOME'], os.environ['XDG_CONFIG_HOME']"
@@ -147,6 +158,7 @@ def test_user_without_a_home_directory_gets_a_config_error_instead_of_a_tracebac
     assert "/.config/ktui/config.toml" in done.stderr
 
 
+@pytest.mark.slow
 def test_characters_that_the_locale_cannot_encode_are_escaped() -> None:
     done = ktui("sandbox", "status", "--data-dir", "/nowhere/→", PYTHONIOENCODING="latin-1")
     assert (done.returncode, done.stderr) == (0, "")
@@ -176,6 +188,7 @@ def test_building_the_cli_parser_twice_does_not_duplicate_options() -> None:
     assert len(names) == len(set(names))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -199,6 +212,7 @@ def test_global_option_that_the_command_does_not_use_is_ignored_with_a_note(
     assert done.stderr.count("\n") == bool(message)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command", [["group", "delete", "g"], ["group", "delete-offsets", "g", "--topic", "t"]]
 )
@@ -212,6 +226,7 @@ def test_topic_option_is_rejected_if_placed_before_the_group_delete_command(comm
     )
 
 
+@pytest.mark.slow
 def test_option_before_a_command_overrides_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     calls: list[object] = []
     monkeypatch.setattr(schemas, "_create_registry", lambda typed, _: calls.append(typed) or sys.exit())

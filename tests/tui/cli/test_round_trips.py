@@ -71,6 +71,7 @@ def produce(cluster: DistantCluster) -> Any:
     return produce_lines(cluster.target, "orders", lines, largest_record=1_000, as_json=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("factor", [3, 4])
 def test_status_takes_five_round_trips_including_the_check_of_missing_internal_topics(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], factor: int
@@ -84,6 +85,7 @@ def test_status_takes_five_round_trips_including_the_check_of_missing_internal_t
     assert (OFFSETS_TOPIC in capfd.readouterr().out) == (factor > 3)
 
 
+@pytest.mark.slow
 def test_topic_list_takes_five_round_trips(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
@@ -105,6 +107,7 @@ def test_topic_list_takes_five_round_trips(
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "users", "leaders"), [("audit", [], 1), ("orders", [GROUP], 3)], ids=["unused", "consumed"]
 )
@@ -137,6 +140,7 @@ def test_topic_describe_takes_seven_round_trips_including_the_consumer_group_loo
     }
 
 
+@pytest.mark.slow
 def test_topic_describe_takes_eight_round_trips_if_there_are_many_consumer_groups(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
@@ -163,6 +167,7 @@ def test_produce_takes_seven_round_trips(
     }
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("one_input_line")
 @pytest.mark.parametrize("partitions", [3, 12])
 def test_detecting_the_partitioner_takes_at_most_three_more_round_trips(
@@ -205,6 +210,7 @@ def test_group_list_with_lag_takes_eight_round_trips(
     }
 
 
+@pytest.mark.slow
 def test_group_list_reads_all_batches_of_a_coordinator_in_one_round_trip(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -254,6 +260,7 @@ def test_group_describe_does_not_wait_for_a_wrongly_presumed_coordinator(
     assert (result, group["lag"]) == ((0, 8), RECORDS - 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("committed", [1, RECORDS], ids=["lagging", "caught-up"])
 def test_unanswered_early_fetch_hides_no_lag_and_is_awaited_only_if_there_is_some(
     cluster: DistantCluster,
@@ -269,6 +276,7 @@ def test_unanswered_early_fetch_hides_no_lag_and_is_awaited_only_if_there_is_som
     assert (group["lag"], round_trips > 8) == (RECORDS - committed, committed < RECORDS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "round_trips"), [("refunds", 9), ("refunds.eu", 10)])
 def test_topic_create_takes_nine_round_trips_and_one_more_if_the_name_can_collide(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, name: str, round_trips: int
@@ -283,6 +291,7 @@ def test_topic_create_takes_nine_round_trips_and_one_more_if_the_name_can_collid
         assert asked == {1, 2, 3}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("factor", "round_trips"), [(1, 9), (3, 10)])
 def test_topic_create_checks_as_many_brokers_for_cordons_as_the_default_replication_factor_needs(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, factor: int, round_trips: int
@@ -295,6 +304,7 @@ def test_topic_create_checks_as_many_brokers_for_cordons_as_the_default_replicat
     assert (result, cluster.counts()["DescribeLogDirs"]) == ((0, round_trips), factor)
 
 
+@pytest.mark.slow
 def test_topic_is_also_described_on_a_broker_that_has_just_joined(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -338,6 +348,7 @@ def test_console_loads_its_topics_in_six_round_trips_with_sasl(
     }
 
 
+@pytest.mark.slow
 def test_console_polls_topics_and_brokers_on_separate_connections(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -353,6 +364,7 @@ def test_console_polls_topics_and_brokers_on_separate_connections(
     assert (len(topics), len(brokers), topics & brokers) == (1, 1, set())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "api", [ApiKey.DESCRIBE_QUORUM, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_GROUPS], ids=lambda api: api.title
 )
@@ -367,6 +379,7 @@ def test_topic_describe_still_prints_offsets_and_configs_when_one_request_gets_n
     assert (topic["min_isr"], topic["health"], bool(topic["configs"])) == (2, "ok", True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("live_log", [False, True])
 def test_status_finds_a_duplicate_address_while_that_brokers_disk_hangs(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], live_log: bool
@@ -385,6 +398,7 @@ def test_status_finds_a_duplicate_address_while_that_brokers_disk_hangs(
     )
 
 
+@pytest.mark.slow
 def test_hung_disks_get_one_request_each_and_do_not_hide_a_new_topics_configs_from_the_console(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -402,6 +416,7 @@ def test_hung_disks_get_one_request_each_and_do_not_hide_a_new_topics_configs_fr
     assert cluster.counts()["DescribeLogDirs"] == len(BROKERS)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("one_input_line")
 @pytest.mark.parametrize("command", ["describe", "produce"])
 def test_broker_with_the_wrong_cluster_id_is_asked_only_for_api_versions_and_metadata(
@@ -422,6 +437,7 @@ def test_broker_with_the_wrong_cluster_id_is_asked_only_for_api_versions_and_met
     assert (capfd.readouterr().out, cluster.counts().keys() & {"InitProducerId", "Produce"}) == ("", set())
 
 
+@pytest.mark.slow
 def test_status_with_live_log_polls_the_brokers_if_the_controllers_never_respond(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:

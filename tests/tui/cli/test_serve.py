@@ -43,6 +43,7 @@ def test_loopback_check_accepts_only_loopback_hosts(host: str, expected: bool) -
     assert is_loopback(host) is expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("arguments", [("--host", "0.0.0.0"), ("--host", "example.org")])
 def test_serve_refuses_a_non_loopback_host_without_allow_remote(arguments: tuple[str, ...]) -> None:
     done = run("serve", "-b", "b1:9092", *arguments)
@@ -51,6 +52,7 @@ def test_serve_refuses_a_non_loopback_host_without_allow_remote(arguments: tuple
     assert len(done.stderr.splitlines()) == 1
 
 
+@pytest.mark.slow
 def test_serve_refuses_a_pipe_as_its_command_config(tmp_path: Path) -> None:
     os.mkfifo(tmp_path / "pipe")
     done = run("serve", "-b", "b1:9092", "-c", str(tmp_path / "pipe"))
@@ -58,6 +60,7 @@ def test_serve_refuses_a_pipe_as_its_command_config(tmp_path: Path) -> None:
     assert "--command-config: must be a file, not a pipe" in done.stderr
 
 
+@pytest.mark.slow
 def test_serve_reports_a_port_in_use_as_a_usage_error() -> None:
     pytest.importorskip("textual_serve")
     with socket.create_server(("127.0.0.1", 0)) as taken:
@@ -67,6 +70,7 @@ def test_serve_reports_a_port_in_use_as_a_usage_error() -> None:
     assert f"--port {port}: address already in use" in done.stderr
 
 
+@pytest.mark.slow
 def test_serve_refuses_a_profile_that_prompts_for_its_password(tmp_path: Path) -> None:
     (tmp_path / "ktui").mkdir()
     (tmp_path / "ktui" / "config.toml").write_text(PROMPTING)
@@ -117,6 +121,7 @@ async def test_websocket_request_that_bypasses_host_validation_is_rejected_with_
         assert (await visitor.get("/ws")).status == web.HTTPForbidden.status_code
 
 
+@pytest.mark.slow
 async def test_serve_starts_a_read_only_console_on_the_screen_named_in_the_url(
     served: tuple[str, int],
 ) -> None:
@@ -149,6 +154,7 @@ async def test_serve_starts_a_read_only_console_on_the_screen_named_in_the_url(
     await asyncio.to_thread(console.wait, PROCESS_PATIENCE_S)
 
 
+@pytest.mark.slow
 async def test_serve_keeps_the_proxy_password_out_of_the_process_list() -> None:
     """The password must not appear in the process list either."""
     import aiohttp
@@ -239,6 +245,7 @@ async def test_served_page_urls_have_no_scheme_or_host(page: TestClient[Any, Any
     assert 'data-session-websocket-url="/ws"' in text
 
 
+@pytest.mark.slow
 async def test_served_page_has_a_title_and_an_icon_and_loads_nothing_from_other_hosts(
     page: TestClient[Any, Any],
 ) -> None:

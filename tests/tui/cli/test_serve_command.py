@@ -28,6 +28,7 @@ def test_web_visitor_gets_a_read_only_console_of_the_same_cluster() -> None:
     assert words[words.index("--expect-cluster-id") + 1] == "abc"
 
 
+@pytest.mark.slow
 def test_serve_with_a_profile_ignores_the_bootstrap_server_environment_variable(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

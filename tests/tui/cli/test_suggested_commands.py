@@ -64,6 +64,7 @@ def complete_commands(prose: str) -> list[str]:
     return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("option", "value"), TARGETS)
 def test_commands_of_problems_name_their_cluster_beside_the_released_field(option, value):
     options = cluster_options(TARGETS[option, value])
@@ -108,6 +109,7 @@ async def test_commands_of_plans_and_outcomes_keep_the_zookeeper_options(name, s
     assert found == {(target.zookeeper, target.zk_config)}
 
 
+@pytest.mark.slow
 def test_no_message_of_a_change_tells_users_to_run_a_command_without_its_cluster():
     for path in (ROOT / "adapters/changes").rglob("*.py"):
         source = path.read_text()
@@ -146,6 +148,7 @@ def test_console_shows_the_bound_key_and_keeps_other_commands(key, action):
     assert status == texts[-1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("twin_at", [None, "http://b:8083"])
 def test_only_the_command_for_a_connector_repeats_the_typed_connect_workers(twin_at):
     target = with_connect(ConnectionConfig((ADDRESS,)), "http://ann:hunter2@a:8083,http://b:8083")

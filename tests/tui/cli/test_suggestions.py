@@ -56,6 +56,7 @@ def test_mistyped_ordinary_option_gets_a_suggestion() -> None:
     assert "--json" in usage_error("status --jsno")
 
 
+@pytest.mark.slow
 def test_mistyped_name_is_compared_with_a_limited_number_of_candidates(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -44,6 +44,7 @@ def tokens() -> Iterator[int]:
         yield server.port
 
 
+@pytest.mark.slow
 def test_schema_registry_and_connect_worker_are_reached_through_the_proxy() -> None:
     with Socks() as proxy, StubRegistry() as registry, StubWorker() as worker:
         registry.add_subject("orders-value", "int")
@@ -69,6 +70,7 @@ async def test_oauth_token_endpoint_is_reached_through_the_proxy(tokens: int, tm
         assert any(b"the-token" in request.tail for request in broker.received), done.stdout
 
 
+@pytest.mark.slow
 def test_doctor_distinguishes_an_unreachable_proxy_from_an_unreachable_broker_behind_it() -> None:
     nowhere = closed_port()
     broker = Address("b1.invalid", int(nowhere.partition(":")[2]))
@@ -106,6 +108,7 @@ async def test_advertised_host_cannot_inject_options_into_the_via_command(tmp_pa
     assert host not in heard.read_text()
 
 
+@pytest.mark.slow
 def test_proxy_password_is_neither_printed_nor_logged(tmp_path: Path) -> None:
     log = tmp_path / "log"
     broker = f"b1.invalid:{closed_port().partition(':')[2]}"

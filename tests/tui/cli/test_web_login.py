@@ -56,6 +56,7 @@ async def assert_refused(client, path="/ws", **given):
         await client.ws_connect(path, **given)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wrong", [None, "", TOKEN[:-1], TOKEN + "0", "é"])
 async def test_only_the_empty_page_and_static_files_are_served_without_the_token(wrong, started):
     async with visitor(proxy=PROXY) as client:
@@ -164,6 +165,7 @@ def test_token_file_must_exist_be_private_and_have_a_long_token(tmp_path):
         assert "hunter2" not in str(caught.value)
 
 
+@pytest.mark.slow
 async def test_printed_token_and_filters_stay_out_of_the_log_and_the_process_list(tmp_path):
     output = tmp_path / "output"
     broker = closed_port()

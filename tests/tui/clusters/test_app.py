@@ -21,6 +21,8 @@ from tests.tui.clusters.known_clusters import (
     profile,
 )
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["make_known_clusters"]
 
 

@@ -49,6 +49,7 @@ def feed_of(known: KnownClusters, name: str) -> Feed:
     return feed
 
 
+@pytest.mark.slow
 def test_hung_or_unreachable_clusters_do_not_block_the_rest_of_the_cluster_list(
     make_known_clusters: KnownClustersFactory, tmp_path: Path
 ) -> None:
@@ -81,6 +82,7 @@ def test_hung_or_unreachable_clusters_do_not_block_the_rest_of_the_cluster_list(
         assert (known.hidden_profiles, untouched.connected_at) == (["out"], [])
 
 
+@pytest.mark.slow
 def test_cluster_list_keeps_the_last_known_brokers_of_a_cluster_that_stops_responding(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
@@ -108,6 +110,7 @@ def test_write_protection_is_restored_when_the_user_returns_to_the_cluster_list(
         assert (feed.lock.is_locked, cluster.feed) == (True, feed)
 
 
+@pytest.mark.slow
 def test_allow_writes_option_is_revoked_when_another_cluster_is_opened(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
@@ -134,6 +137,7 @@ def test_overriding_the_address_of_a_profile_adds_a_separate_row_to_the_cluster_
         assert list(known.by_name) == ["a", "a at other:1"]
 
 
+@pytest.mark.slow
 def test_health_history_keeps_recording_an_outage_while_the_cluster_is_unreachable(
     make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -150,6 +154,7 @@ def test_read_only_flag_applies_even_if_the_profile_allows_writes(
     assert feed_of(known, "a").cluster.target.is_read_only
 
 
+@pytest.mark.slow
 def test_only_changed_profiles_reconnect_after_a_config_reload(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
@@ -178,6 +183,7 @@ def test_cluster_list_loads_the_health_history_saved_by_the_watch_command(
     assert wait_for_summary(known, "a", lambda glance: glance.health is ClusterHealth.RED).watcher == history
 
 
+@pytest.mark.slow
 async def test_cluster_list_retries_rejected_credentials_only_when_the_user_asks(
     make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -203,6 +209,7 @@ async def test_cluster_list_retries_rejected_credentials_only_when_the_user_asks
             cluster.refresh(with_login=tries == 1)
 
 
+@pytest.mark.slow
 def test_refresh_resets_the_kafka_connect_login_backoff_only_for_the_refreshed_cluster(
     make_known_clusters: KnownClustersFactory,
 ) -> None:

@@ -25,6 +25,8 @@ from tests.support.network.non_kafka_servers import (
 )
 from tests.tui.connect.connect_helpers import lines, make_connect_app, wait_for
 
+pytestmark = pytest.mark.slow
+
 
 def underlined(app: App[Any]) -> str:
     """Return the first underlined text on the screen."""

@@ -52,6 +52,7 @@ def test_server_config_option_is_suggested_if_a_pasted_broker_config_has_no_addr
         parse_connection_text(text)
 
 
+@pytest.mark.slow
 async def test_pasting_a_broker_config_fills_the_form_and_suggests_the_server_config_option(
     tmp_path: Path,
 ) -> None:
@@ -75,6 +76,7 @@ def test_reading_an_environment_variable_named_in_pasted_settings_requires_user_
     assert request.value.resolve()["password"] == "set later"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_path", [False, True])
 @pytest.mark.parametrize("agrees", [False, True])
 async def test_connect_form_asks_permission_before_reading_a_password_from_a_referenced_file(
@@ -99,6 +101,7 @@ async def test_connect_form_asks_permission_before_reading_a_password_from_a_ref
         assert form.values().get("password") == (PASSWORD if agrees else None)
 
 
+@pytest.mark.slow
 async def test_start_screen_stays_open_with_an_error_if_the_chosen_server_config_is_unusable(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

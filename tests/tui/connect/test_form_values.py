@@ -87,6 +87,7 @@ def test_saved_profile_finds_certificates_that_were_entered_as_relative_paths(
     assert security.tls.identity is not None
 
 
+@pytest.mark.slow
 def test_connect_form_uses_pasted_keystore_passwords_to_connect_but_never_saves_them(tmp_path: Path) -> None:
     values = parse_connection_text(f"bootstrap.servers=a:1\n{VARIANTS['pkcs12-key-password'].properties()}")
     assert {spec.key for spec in prefilled_fields(values)} == set(values)

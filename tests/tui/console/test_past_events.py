@@ -85,6 +85,7 @@ async def tick_until_loaded(running: Console) -> None:
     await running.settle()
 
 
+@pytest.mark.slow
 async def test_past_is_one_line_of_the_overview_and_rows_of_events(monkeypatch: pytest.MonkeyPatch) -> None:
     calls: list[str] = []
     async with opened(monkeypatch, outage(heals=False), calls) as running:
@@ -101,6 +102,7 @@ async def test_past_is_one_line_of_the_overview_and_rows_of_events(monkeypatch: 
     assert calls == ["past"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "is_summarized"), [((80, 24), True), ((160, 45), False)])
 async def test_notes_on_the_past_shrink_to_one_line_before_they_displace_traffic_changes(
     monkeypatch: pytest.MonkeyPatch, size: tuple[int, int], is_summarized: bool
@@ -119,6 +121,7 @@ async def test_notes_on_the_past_shrink_to_one_line_before_they_displace_traffic
         assert ("Unknown: old values." in running.text) is not is_summarized
 
 
+@pytest.mark.slow
 async def test_leader_epochs_are_read_only_once_events_is_opened(monkeypatch: pytest.MonkeyPatch) -> None:
     calls: list[str] = []
     async with opened(monkeypatch, replace(QUIET, source=None), calls) as running:
@@ -132,6 +135,7 @@ async def test_leader_epochs_are_read_only_once_events_is_opened(monkeypatch: py
     assert calls == ["past", "hint"]
 
 
+@pytest.mark.slow
 async def test_compatible_server_without_a_mode_gets_its_past(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = tuple(replace(broker, version=KAFKA_COMPATIBLE) for broker in small().brokers)
     snapshot = replace(small(), mode=Mode.UNKNOWN, brokers=brokers)

@@ -70,6 +70,7 @@ async def started(after_s=0, *, snapshot=None, loses_broker=False):
         yield running
 
 
+@pytest.mark.slow
 async def test_restarted_console_lists_earlier_events_and_how_long_ktui_was_not_running():
     async with started(loses_broker=True):
         pass
@@ -81,6 +82,7 @@ async def test_restarted_console_lists_earlier_events_and_how_long_ktui_was_not_
         assert "0 changes since" in running.line_with("5 earlier")
 
 
+@pytest.mark.slow
 async def test_overview_does_not_spend_a_row_on_a_quick_restart():
     async with started(loses_broker=True):
         pass
@@ -91,6 +93,7 @@ async def test_overview_does_not_spend_a_row_on_a_quick_restart():
         assert "incomplete" in running.text
 
 
+@pytest.mark.slow
 async def test_saved_events_are_separate_for_each_cluster():
     async with started(loses_broker=True):
         pass
@@ -100,6 +103,7 @@ async def test_saved_events_are_separate_for_each_cluster():
     assert len({path.parent for path in saved_files()}) == 2
 
 
+@pytest.mark.slow
 async def test_sort_order_and_command_history_survive_a_console_restart():
     async with started() as running:
         await running.command("topics")
@@ -115,6 +119,7 @@ async def test_sort_order_and_command_history_survive_a_console_restart():
         assert running.app.pages.view.effective_sort == chosen
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("screen", ["topics", "partitions", "brokers", "groups"])
 async def test_saved_sort_is_announced_and_stays_cleared(screen):
     async with started() as running:
@@ -135,6 +140,7 @@ async def test_saved_sort_is_announced_and_stays_cleared(screen):
         assert running.lines[2] == default
 
 
+@pytest.mark.slow
 async def test_search_terms_are_omitted_from_the_saved_command_history():
     async with started() as running:
         for command in ("topics s3cret", "events s3cret", "filter s3cret", "tail orders s3cret"):
@@ -145,6 +151,7 @@ async def test_search_terms_are_omitted_from_the_saved_command_history():
     assert path.stat().st_mode & 0o077 == 0
 
 
+@pytest.mark.slow
 async def test_record_key_typed_in_place_of_a_topic_is_not_saved_in_the_command_history():
     async with started() as running:
         for command in ("tail s3cret", "tail key=s3cret", "dlq orders s3cret", "topic orders s3cret"):
@@ -156,6 +163,7 @@ async def test_record_key_typed_in_place_of_a_topic_is_not_saved_in_the_command_
     assert saved == {"tail order*,payments", "chart orders payments"}
 
 
+@pytest.mark.slow
 async def test_quorum_leader_history_ignores_a_leader_change_saved_by_an_earlier_session():
     stamp = Stamp(SourceName.METADATA_LOG, NOW + 1)
     moved = TimelineEntry(EventKind.CONTROLLER_MOVED, stamp, before=2, after=3, seq=1)
@@ -171,6 +179,7 @@ async def test_quorum_leader_history_ignores_a_leader_change_saved_by_an_earlier
         assert not any(line.split()[:1] == ["3"] and "━" in line for line in running.lines)
 
 
+@pytest.mark.slow
 async def test_topic_history_says_that_it_includes_earlier_console_sessions():
     async with started(loses_broker=True):
         pass
@@ -200,6 +209,7 @@ def test_events_of_other_sessions_still_load_if_one_session_file_is_corrupt(tmp_
     assert summary(run.groups) == ["kept"]
 
 
+@pytest.mark.slow
 async def test_console_shows_no_error_if_its_state_directory_is_not_writable():
     # A file in the directory's place fails for root too, unlike a permission.
     default_state_directory().mkdir(parents=True, exist_ok=True)
@@ -240,6 +250,7 @@ def test_saved_events_are_restored_in_chronological_order():
     assert kinds == [EventKind.BROKER_LEFT, EventKind.TOPIC_CREATED, EventKind.BROKER_JOINED]
 
 
+@pytest.mark.slow
 async def test_partition_name_typed_as_a_command_is_saved_in_the_command_history():
     async with started() as running:
         await running.command("orders-3")
@@ -255,6 +266,7 @@ def test_saved_events_older_than_the_maximum_age_are_not_restored():
     assert join_runs([run_that_created("a", NOW, NOW + 10)], NOW + MAX_AGE_S + 60) == ()
 
 
+@pytest.mark.slow
 def test_console_saves_only_the_newest_events_if_there_are_more_than_the_limit():
     scripted = cluster(NOW)
     for number in range(MAX_GROUPS + 5):
@@ -284,6 +296,7 @@ def test_saved_state_file_in_format_version_1_round_trips_without_loss(tmp_path)
     assert json.loads(next(tmp_path.glob("again/*/*")).read_bytes()) == json.loads(FORMAT_1.read_bytes())
 
 
+@pytest.mark.slow
 async def test_recreated_cluster_with_the_same_id_does_not_inherit_events():
     old = broker_faults.cluster(replicas=[broker_faults.replica(1)])
     new = replace(old, quorum=replace(old.quorum, voters=(broker_faults.replica(101, "new"),), observers=()))

@@ -57,6 +57,7 @@ def opened(
     return [source.displayed_rates(ClusterState(snapshot, rates=rates)) for rates in watch(live, NOW)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lookup_s", [0, 0.025, 0.15], ids=["fine", "coarse", "spent"])
 @pytest.mark.parametrize("pattern", SKEWS_S)
 def test_bad_timestamps_draw_no_false_stop(pattern: str, lookup_s: float) -> None:
@@ -71,6 +72,7 @@ def test_bad_timestamps_draw_no_false_stop(pattern: str, lookup_s: float) -> Non
     assert all(any(charted[at : at + length]) for at in range(len(charted) - length + 1))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("lookup_s", "ago_s"), [(0, 70), (0, 310), (0, 700), (0.006, 310)])
 def test_changes_before_the_console_opened_are_marked_at_once(lookup_s: float, ago_s: int) -> None:
     rng = Random(ago_s)
@@ -86,6 +88,7 @@ def test_changes_before_the_console_opened_are_marked_at_once(lookup_s: float, a
         }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("after", "kind"), [(0, "stop"), (40, "drop")])
 def test_past_change_of_a_busy_topic_is_marked_on_a_large_cluster(after: int, kind: str) -> None:
     logs = FakeLogs(t=log([400] * 690 + [after] * 270))
@@ -93,6 +96,7 @@ def test_past_change_of_a_busy_topic_is_marked_on_a_large_cluster(after: int, ki
     assert rates.changes["t"][:3] == (kind, pytest.approx(NOW - 270, abs=15), pytest.approx(400))
 
 
+@pytest.mark.slow
 def test_real_pause_is_drawn_and_the_past_of_a_compacted_topic_is_not() -> None:
     paused = log([10] * 720 + [0] * 120 + [10] * 120)
     logs = FakeLogs(t=paused, compacted=paused)
@@ -102,6 +106,7 @@ def test_real_pause_is_drawn_and_the_past_of_a_compacted_topic_is_not() -> None:
     assert rate_cells(rates, "compacted", 15) == (10,)
 
 
+@pytest.mark.slow
 def test_topic_with_large_batches_does_not_use_up_the_budget_of_the_others() -> None:
     logs = FakeLogs(small=log([10] * 960), large=log([250] * 960))
     logs.lookup_s = {"small": 0.001, "large": 0.1}
@@ -110,12 +115,14 @@ def test_topic_with_large_batches_does_not_use_up_the_budget_of_the_others() -> 
     assert rate_cells(rates, "large", 15) == (250,)
 
 
+@pytest.mark.slow
 def test_changed_topic_gets_the_last_lookups_if_there_are_too_few_for_all() -> None:
     steady = dict.fromkeys((f"steady-{number}" for number in range(400)), log([1, 0, 0, 0] * 240))
     (rates,) = opened(FakeLogs(t=log([12] * 660 + [0] * 300), **steady), {"t": [0]})
     assert rates.changes == {"t": ("stop", NOW - 300, 12, 0, False, 0)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("earlier", "live"),
     [
@@ -138,6 +145,7 @@ def test_replay_keeps_recorded_stops_and_starts() -> None:
     assert (shown.stopped, shown.began) == (stopped, began)
 
 
+@pytest.mark.slow
 def test_start_in_an_omitted_past_is_not_dated_at_the_opening() -> None:
     logs = FakeLogs(t=log([10] * 90))
     logs.configs["t"] = {"cleanup.policy": "compact"}
@@ -146,17 +154,20 @@ def test_start_in_an_omitted_past_is_not_dated_at_the_opening() -> None:
     assert ages == {"start", "≥1m", "≥2m"}
 
 
+@pytest.mark.slow
 def test_partition_has_a_gap_while_its_topic_was_not_visible() -> None:
     *_, rates = opened(FakeLogs(t=log([10] * 960)), {"t": [10] * 120})
     assert rate_cells(rates, ("t", 0), 10)[:-1] == (*[10] * 5, *[None] * 4)
 
 
+@pytest.mark.slow
 def test_stop_that_only_the_backfill_showed_outlasts_it_until_traffic_returns() -> None:
     seen = opened(FakeLogs(t=log([20] * 660 + [0] * 300)), {"t": [0] * 1_900 + [20] * 15})
     assert [stop.at for stop in seen[1_899].stopped] == [pytest.approx(NOW - 300, abs=10)]
     assert not seen[-1].stopped
 
 
+@pytest.mark.slow
 def test_total_is_not_drawn_if_a_topic_was_left_out() -> None:
     logs = FakeLogs(t=log([10] * 960), tiered=log([10] * 960))
     logs.configs["tiered"] = {"remote.storage.enable": "true"}
@@ -165,6 +176,7 @@ def test_total_is_not_drawn_if_a_topic_was_left_out() -> None:
     assert rates.past.missing == {"tiered"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lookup_s", [0, 0.006, 0.025])
 @pytest.mark.parametrize("ago_s", [670, 700, 730, 740, 790, 800, 850])
 def test_partial_first_period_of_a_new_topic_is_not_its_earlier_rate(lookup_s: float, ago_s: int) -> None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
+
 from ktui.adapters.client.requests.config_values import (
     ConfigSource,
     ConfigSynonym,
@@ -65,6 +67,7 @@ def test_config_details_hide_the_synonym_values_of_a_sensitive_config() -> None:
     assert "hunter2" not in str(details(replace(UNSET, is_sensitive=True, synonyms=synonyms)))
 
 
+@pytest.mark.slow
 async def test_enter_opens_the_details_of_a_broker_config(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     stage.kafka.broker_configs["1"] = {"log.retention.ms": "7"}

@@ -41,6 +41,8 @@ from ktui.widgets.forms.line_input import LineInput
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 
+pytestmark = pytest.mark.slow
+
 NAME: Final = "payments-eu-central-1-primary"
 ABSTRACT: Final = {"ConnectorForm"}
 IN_THE_DEMO: Final = {"_CreateForm"}

@@ -12,6 +12,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("key", "is_confirmed"), [("q", False), ("enter", False), ("escape", True)])
 async def test_progress_dialog_requires_confirmation_before_cancelling_its_operation(
     key: str, is_confirmed: bool

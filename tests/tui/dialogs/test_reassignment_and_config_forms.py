@@ -80,6 +80,7 @@ def test_config_form_requires_the_value_field_to_be_empty_when_resetting_a_confi
     assert form.validation_errors({"key": "retention.ms", "what": SET, "value": "5"}) == {}
 
 
+@pytest.mark.slow
 async def test_config_form_completes_a_partial_config_name_even_if_configs_load_late(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -65,6 +65,7 @@ def framed(made: GeneratedSchema, payload: bytes, number: int, *, in_headers: bo
     return payload[start:], (("__value_schema_id", b"\1" + GUIDS[number].bytes + payload[:start]),)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [30, pytest.param(600, marks=pytest.mark.extended)])
 async def test_copying_schema_encoded_records_keeps_the_payload_bytes_and_replaces_the_schema_id(
     stub: StubRegistry, count: int
@@ -158,6 +159,7 @@ async def test_copying_to_a_reordered_avro_schema_keeps_the_value_types_or_is_re
     assert outcomes["same"] > 3 * outcomes["refused"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [500, pytest.param(50_000, marks=pytest.mark.extended)])
 def test_random_raw_records_are_copied_byte_for_byte(count: int) -> None:
     chance = random.Random(4711)
@@ -219,6 +221,7 @@ async def test_copying_does_not_turn_an_avro_or_json_null_into_a_tombstone(stub:
     assert await copied(stub, by_json, by_json, b"null") == b"null"
 
 
+@pytest.mark.slow
 async def test_copied_record_keeps_its_avro_union_branch_or_protobuf_message_type(stub: StubRegistry) -> None:
     """This holds even if the target schema orders its types differently."""
     events = avro([CHARGE, REFUND])
@@ -267,6 +270,7 @@ async def test_large_integer_keeps_its_precision_when_an_exported_record_is_edit
     assert await copied(stub, order, order, payload, renamed) == payload[:-1] + b"b"
 
 
+@pytest.mark.slow
 async def test_reencoded_union_keeps_its_branch_and_is_refused_if_that_is_unknown(stub: StubRegistry) -> None:
     def doubled(line: Any) -> None:
         line["decoded"]["value"]["cents"]["cents"] *= 2
@@ -322,6 +326,7 @@ async def test_produce_refuses_an_exported_avro_record_whose_value_was_not_decod
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", other)
 
 
+@pytest.mark.slow
 async def test_produce_accepts_records_exported_by_earlier_ktui_releases(
     stub: StubRegistry,
 ) -> None:

@@ -189,6 +189,7 @@ READERS: dict[str, Callable[[Any, bytes], Any]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [90, pytest.param(1500, marks=pytest.mark.extended)])
 async def test_editing_one_field_changes_nothing_else_even_if_the_producer_has_a_newer_schema(
     stub: StubRegistry, count: int
@@ -262,6 +263,7 @@ FORMATS: dict[str, tuple[Callable[[random.Random], bytes], Callable[[bytes], Any
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", ["key", "value"])
 @pytest.mark.parametrize("name", FORMATS)
 def test_editing_one_field_in_a_format_changes_nothing_else(name: str, part: str) -> None:
@@ -317,6 +319,7 @@ def test_replaced_key_is_written_in_its_format_or_refused(
             produce(line)
 
 
+@pytest.mark.slow
 def test_every_detected_key_format_is_copied_unedited_with_and_without_a_digest() -> None:
     chance = random.Random(4711)
     decoder = Decoder(formats=AUTO_FORMATS)
@@ -387,6 +390,7 @@ async def test_tail_names_the_message_that_lacks_fields(files: Files) -> None:
     assert hint.startswith("Some values have fields that Order lacks")
 
 
+@pytest.mark.slow
 async def test_copy_to_another_layout_is_refused_only_if_it_would_lose_data(files: Files) -> None:
     assert files.produce(RENUMBERED, await files.export(ORDER, PAID)) == b"\x0a\x04PAID\x12\x02o7"
     with pytest.raises(ConfigError, match="has fields that its schema lacks"):

@@ -47,6 +47,7 @@ async def printed(records, name, decoder):
     return "".join([lines.text async for lines in format_records(records, FORMATS[name](decoder), decoder)])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("formats", [TEXT_FORMATS, AUTO_FORMATS])
 @pytest.mark.parametrize("name", FORMATS)
 async def test_batch_of_mixed_records_is_printed_like_its_single_records(stub, name, formats):

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import random
 
+import pytest
+
 from ktui.adapters.cluster.partitions import partitions
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.lists.ordering import LIMIT
 from tests.tui import group_builders as groups
 from tests.tui.builders import kraft, partition, topic, without_broker_2
 from tests.tui.harness import console
+
+pytestmark = pytest.mark.slow
 
 OUTAGE = without_broker_2(
     kraft(

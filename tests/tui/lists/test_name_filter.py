@@ -92,6 +92,7 @@ def test_list_title_shows_the_filter_text_or_an_error_if_the_regex_is_invalid() 
     assert NameFilter("").note == ()
 
 
+@pytest.mark.slow
 def test_typing_the_regex_filter_prefix_imports_the_regex_module_in_the_background() -> None:
     """The import is slow, so it would delay a key press."""
     code = (

@@ -1,5 +1,7 @@
 from __future__ import annotations
 
+import pytest
+
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.tui.lists.offline_traffic import find_interrupted_topics
@@ -33,6 +35,7 @@ def test_traffic_that_stops_when_a_topic_goes_offline_is_reported_as_interrupted
     assert find_interrupted_topics(TopicMap.of([topic("audit")]), RATES) == []
 
 
+@pytest.mark.slow
 async def test_busy_topic_that_goes_offline_stays_on_the_overview_marked_offline() -> None:
     async with console(kraft(TOPICS), size=(120, 40)) as ui:
         await ui.move(RATES)
@@ -45,6 +48,7 @@ async def test_busy_topic_that_goes_offline_stays_on_the_overview_marked_offline
         assert "1 offline" in ui.line_with("audit")
 
 
+@pytest.mark.slow
 async def test_outage_lists_the_topics_that_lost_the_most_traffic_first() -> None:
     moved = {"audit": (2.0,) * 40 + (None,) * 2, "half": (500.0,) * 40 + (0.0,) * 2, "orders": (5.0,) * 42}
     async with console(kraft(TOPICS), size=(80, 45)) as ui:

@@ -38,6 +38,7 @@ def test_background_connection_fails_instead_of_prompting_for_a_password(
         opened(tmp_path, "{ prompt = true }")
 
 
+@pytest.mark.slow
 def test_background_connection_runs_its_password_command_detached_from_the_terminal(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -72,6 +73,7 @@ def test_background_password_reload_fails_if_the_profile_was_changed_to_require_
         security.reread()
 
 
+@pytest.mark.slow
 def test_ssh_askpass_is_used_for_an_explicit_login_but_not_for_a_background_connection(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

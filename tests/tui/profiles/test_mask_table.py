@@ -36,6 +36,7 @@ def random_mask(chance: random.Random) -> str:
     return f'"{blank}{topic}" = ["{blank}{path}{blank}"]'
 
 
+@pytest.mark.slow
 def test_field_is_masked_regardless_of_how_the_masking_rule_is_written(tmp_path: Path) -> None:
     chance = random.Random(4711)
     for _ in range(150):

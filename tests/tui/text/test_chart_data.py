@@ -2,6 +2,8 @@ from __future__ import annotations
 
 from datetime import UTC
 
+import pytest
+
 from ktui.tui.text.chart_data import (
     SPANS,
     ChartQuery,
@@ -92,6 +94,7 @@ def test_chart_of_a_nonexistent_topic_or_broker_shows_a_not_found_message() -> N
     assert kept.note.startswith("10s average; Only an hour is kept.")
 
 
+@pytest.mark.slow
 def test_a_text_chart_has_axes_and_a_time_range() -> None:
     steps = (0.0,) * 150 + (1_000.0,) * 150
     data = chart_data(ChartQuery("a", zone=UTC), rates({"a": steps}), small(), NOW)

@@ -68,6 +68,7 @@ def test_header_shows_the_worst_problem_and_the_broker_count_at_every_width(widt
     assert "under min ISR" in line or "blocked" in line or width < 66
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
 @pytest.mark.parametrize(("unlocked_s", "lock"), [(None, "locked"), (850.0, "UNLOCKED 14m")])
 def test_header_keeps_the_cluster_the_badge_the_lock_and_the_fact_with_long_names(

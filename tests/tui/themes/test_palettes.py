@@ -75,6 +75,7 @@ def test_the_terminal_theme_uses_only_named_ansi_colours() -> None:
     assert all(colour.startswith("ansi_") or colour == "transparent" for colour in named)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("theme", OWN_THEMES)
 async def test_error_warning_and_success_text_use_the_colours_of_the_active_theme(theme: str) -> None:
     made = variables(theme)
@@ -135,6 +136,7 @@ def notifications(shown: Console) -> list[str]:
     return [each.message for each in shown.app._notifications]
 
 
+@pytest.mark.slow
 def test_colour_literals_appear_only_in_the_palette_modules() -> None:
     """All other code refers to colours by their meaning."""
     literal = re.compile(r"#[0-9a-fA-F]{6}\b|\bansi_[a-z]+|rgb\(")
@@ -165,6 +167,7 @@ def test_light_theme_is_the_default_on_a_terminal_with_a_light_background(
     assert resolve_appearance(Config(theme=configured)).theme == worn
 
 
+@pytest.mark.slow
 async def test_theme_chosen_in_the_console_is_remembered_unless_the_config_file_sets_a_theme() -> None:
     async with console(small()) as shown:
         shown.app.switch_theme("nord")

@@ -70,6 +70,7 @@ def test_each_sparkline_height_maps_to_a_different_ascii_character() -> None:
     assert len(set(drawn[:-1])) == 8
 
 
+@pytest.mark.slow
 async def test_screens_contain_only_ascii_in_ascii_mode() -> None:
     appearance = ConsoleAppearance(charset=Charset.ASCII_SIGNS)
     async with console(without_broker_2(small()), size=(120, 40), appearance=appearance) as shown:
@@ -96,6 +97,7 @@ def test_console_writes_plain_ascii_if_unicode_and_colours_are_disabled() -> Non
     assert re.search(rb"\x1b\[(?:[0-9;]*;)?(?:3[0-8]|4[0-8]|9[0-7]|10[0-7])(?:;[0-9;]*)?m", drawn) is None
 
 
+@pytest.mark.slow
 async def test_non_ascii_letters_are_displayed_even_if_unicode_symbols_are_disabled() -> None:
     names = ("zahlungen-für-größe", "注文", "a→b")
     snapshot = kraft([topic(name) for name in names])
@@ -108,6 +110,7 @@ async def test_non_ascii_letters_are_displayed_even_if_unicode_symbols_are_disab
         assert "a\\u2192b" in shown.text
 
 
+@pytest.mark.slow
 async def test_non_ascii_topic_names_are_escaped_on_a_terminal_without_utf8() -> None:
     snapshot = kraft([topic("größe"), topic("注文")])
     async with console(

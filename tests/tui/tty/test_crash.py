@@ -67,6 +67,7 @@ def test_crash_message_says_when_the_report_file_could_not_be_written(tmp_path: 
     assert "The crash report could not be written" in report_crash(ValueError("x"), directory=in_the_way)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["compose"])
 @pytest.mark.parametrize("where", ["tick", "compose"])
 def test_injected_crash_restores_the_terminal_and_writes_a_report(tmp_path: Path, where: str) -> None:

@@ -73,6 +73,7 @@ def test_an_error_in_the_input_thread_ends_the_application(monkeypatch: pytest.M
     assert isinstance(error, LookupError)
 
 
+@pytest.mark.slow
 def test_the_input_thread_wakes_only_for_keys_and_shutdown(monkeypatch: pytest.MonkeyPatch) -> None:
     waits = list[float | None]()
     select = own_driver.select

@@ -17,6 +17,7 @@ PATHS = f"{ROOT / 'src'}:{ROOT}"
 TITLE = "Topics  4"
 
 
+@pytest.mark.slow
 def test_console_carries_on_if_no_shell_could_resume_it() -> None:
     with Terminal(CONSOLE, env={"PYTHONPATH": PATHS}, keeps_bytes=True) as console:
         console.wait_for(TITLE, 30)
@@ -26,6 +27,7 @@ def test_console_carries_on_if_no_shell_could_resume_it() -> None:
         assert console.wait_exit() == 0
 
 
+@pytest.mark.slow
 def test_one_key_suspends_a_wrapper_script_too_and_fg_resumes_even_after_bg() -> None:
     bash = [shutil.which("bash"), "--norc", "-b"]
     with Terminal(bash, env={"PYTHONPATH": PATHS, "HISTFILE": ""}) as shell:

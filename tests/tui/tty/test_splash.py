@@ -8,6 +8,8 @@ import pytest
 
 from tests.support.programs.terminal import ROOT, Terminal
 
+pytestmark = pytest.mark.slow
+
 ENV: Final = {"PYTHONPATH": str(ROOT / "src"), "COLORTERM": None}
 PROGRAM: Final = """
 import sys

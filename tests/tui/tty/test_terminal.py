@@ -51,6 +51,7 @@ def test_colour_support_is_detected_from_the_environment(environ: dict[str, str]
     assert terminal.has_few_colours(environ) is are_few
 
 
+@pytest.mark.slow
 def test_exit_is_not_blocked_by_a_stuck_background_poller() -> None:
     program = (
         "import threading, time\n"
@@ -70,12 +71,14 @@ def test_exit_is_not_blocked_by_a_stuck_background_poller() -> None:
     assert done.returncode == 3
 
 
+@pytest.mark.slow
 def test_the_terminal_module_does_not_import_textual() -> None:
     program = "import sys, ktui.tui.tty.terminal; sys.exit('textual' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", program], env={"PYTHONPATH": str(ROOT / "src")}, check=False)
     assert done.returncode == 0
 
 
+@pytest.mark.slow
 def test_a_scheduled_forced_exit_ends_a_hung_process() -> None:
     program = (
         "import time\nfrom ktui.tui.tty import terminal\n"

@@ -17,6 +17,7 @@ def started(**variables):
     )
 
 
+@pytest.mark.slow
 def test_ctrl_l_erases_text_that_another_program_wrote_to_the_terminal():
     with started() as terminal:
         terminal.wait_for("Topics  4")
@@ -27,6 +28,7 @@ def test_ctrl_l_erases_text_that_another_program_wrote_to_the_terminal():
         terminal.wait_for("Topics  4")
 
 
+@pytest.mark.slow
 def test_console_uses_the_real_terminal_size_even_if_environment_variables_disagree():
     with started(COLUMNS="200", LINES="60") as terminal:
         terminal.wait_for(lambda lines: "q quit" in lines[29] and "Topics  4" in lines[2])
@@ -34,6 +36,7 @@ def test_console_uses_the_real_terminal_size_even_if_environment_variables_disag
         terminal.wait_for(lambda lines: "q quit" in lines[24] and "Topics  4" in lines[2])
 
 
+@pytest.mark.slow
 def test_filter_can_be_typed_using_the_numeric_keypad():
     slash = b"\x1b[57410u"
     minus = b"\x1b[57412u"

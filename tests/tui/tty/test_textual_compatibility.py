@@ -20,6 +20,7 @@ from tests.tui.tty.patched_textual import Hidden
 PATHS = f"{ROOT / 'src'}:{ROOT}"
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["textual._compositor*"])
 @pytest.mark.parametrize(
     "part",
@@ -40,6 +41,7 @@ def test_console_does_not_crash_if_a_private_textual_api_cannot_be_imported(part
         assert terminal.wait_exit() == 0
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["App-_notifications", "Screen-_compositor"])
 @pytest.mark.parametrize(
     ("of", "name"),

@@ -19,6 +19,8 @@ from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.views.sample_acls import RULES
 
+pytestmark = pytest.mark.slow
+
 
 class Cluster:
     pool = None

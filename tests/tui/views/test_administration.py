@@ -23,6 +23,8 @@ from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, on_topics, opened
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def stage(tmp_path: Path) -> Stage:

@@ -13,6 +13,8 @@ from ktui.adapters.cluster.model import NO_BROKER, OTHER_CLUSTER, ReadFailure
 from tests.tui.builders import NOW, kraft, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 
 async def test_console_draws_its_header_and_tabs_while_still_connecting() -> None:
     async with console() as ui:

@@ -24,6 +24,8 @@ from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.views.replay_console import replay
 
+pytestmark = pytest.mark.slow
+
 
 @asynccontextmanager
 async def on_brokers(

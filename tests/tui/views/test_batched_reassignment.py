@@ -13,6 +13,7 @@ from tests.tui.harness import console
 from tests.tui.scripted_feed import SilentPool
 
 
+@pytest.mark.slow
 async def test_max_moves_option_drains_a_broker_in_batches_and_shows_the_progress(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

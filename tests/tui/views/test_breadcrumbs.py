@@ -36,6 +36,7 @@ def test_breadcrumbs_show_the_navigation_path(places: list[Location], text: str)
     assert plain(breadcrumb_line(places)) == text
 
 
+@pytest.mark.slow
 async def test_breadcrumbs_appear_beside_the_title_only_on_nested_screens() -> None:
     async with console(small()) as ui:
         await ui.press("2", "enter")

@@ -9,6 +9,8 @@ import pytest
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, opened
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def stage(tmp_path: Path) -> Stage:

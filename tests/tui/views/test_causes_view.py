@@ -30,6 +30,8 @@ from tests.tui.group_builders import detail, listed, view
 from tests.tui.group_builders import part as lagging
 from tests.tui.harness import Console, console
 
+pytestmark = pytest.mark.slow
+
 CLUSTER = SimpleNamespace(pool=None, publisher=SimpleNamespace(snapshot=None))
 STUCK = group(part(1, end=50, committed=7, unread=unread(7, 60), seen_from=NOW - 60))
 

@@ -32,6 +32,8 @@ from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.views.topic.summary_values import value
 
+pytestmark = pytest.mark.slow
+
 SNAPSHOT = small()
 
 

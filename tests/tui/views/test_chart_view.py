@@ -10,6 +10,8 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.rate_builders import busy, rates
 
+pytestmark = pytest.mark.slow
+
 
 async def test_chart_shortcut_charts_the_selected_topic() -> None:
     async with console(small()) as ui:

@@ -39,6 +39,7 @@ def test_condition_is_an_effective_value_or_an_override(condition: str, results:
     assert [configs.meets(name, condition) for name in "abc"] == [*results, None]
 
 
+@pytest.mark.slow
 async def test_configs_are_read_once_and_an_unknown_topic_passes_no_filter(monkeypatch) -> None:
     snapshot = small()
     first, second, *_ = (topic.name for topic in snapshot.topics if not topic.belongs_to_kafka)

@@ -25,6 +25,8 @@ from tests.tui.group_builders import detail, listed, part
 from tests.tui.group_builders import view as groups_of
 from tests.tui.harness import Console, console
 
+pytestmark = pytest.mark.slow
+
 CAUSE = "task 1 failed: no bucket orders (LoginException)"
 
 

@@ -10,6 +10,7 @@ from tests.tui.builders import broker, kraft, topic, without_broker_2
 from tests.tui.harness import console
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("more", [2, 6])
 async def test_details_panel_shrinks_when_the_table_grows(more: int) -> None:
     ill = without_broker_2(kraft([topic(f"topic-{number}", 6) for number in range(8)]))

@@ -25,6 +25,8 @@ from tests.tui.builders import small, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 
+pytestmark = pytest.mark.slow
+
 ORDER = b'{"card": "4111", "order": 7}'
 
 

@@ -13,6 +13,8 @@ from tests.tui.builders import topic as cluster_topic
 from tests.tui.harness import Console, console
 from tests.tui.rate_builders import rates
 
+pytestmark = pytest.mark.slow
+
 A = topic("orders")
 
 

@@ -25,6 +25,8 @@ from tests.tui.builders import kraft, topic
 from tests.tui.harness import SMALL, Console, console
 from tests.tui.views.filled_console import SUBJECTS, filled_console, named
 
+pytestmark = pytest.mark.slow
+
 Seen = dict[tuple[str, Hashable], str]
 """The label of each name, by column key and name."""
 

@@ -81,6 +81,7 @@ def filters_for(row, state):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["changelog"])
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
 async def test_each_object_that_a_row_names_finds_that_row(naming, monkeypatch, tmp_path):
@@ -107,6 +108,7 @@ async def test_each_object_that_a_row_names_finds_that_row(naming, monkeypatch, 
     assert tried > 50
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["longest"])
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
 async def test_each_object_offers_the_keys_of_its_type_and_shows_its_full_name(naming, monkeypatch, tmp_path):

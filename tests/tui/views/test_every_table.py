@@ -35,6 +35,8 @@ from ktui.widgets.text.cells import Align, ColumnSpec
 from tests.tui.harness import Console
 from tests.tui.views.filled_console import SUBJECTS, exported_files, filled_console
 
+pytestmark = pytest.mark.slow
+
 ONE_AT_A_TIME: Final = {
     "problems": "each problem has a different remedy",
     "transactions": "each transaction needs its own verdict and confirmation",

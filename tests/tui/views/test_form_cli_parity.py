@@ -25,6 +25,7 @@ async def test_reassignment_form_accepts_explicit_replicas_for_a_partition(tmp_p
         await ui.until(lambda: "Reassigned 1 partition." in ui.text)
 
 
+@pytest.mark.slow
 async def test_config_form_sends_several_configs_in_one_request(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     async with on_topics(stage) as ui:

@@ -30,6 +30,8 @@ from tests.tui.group_builders import BILLING, detail, part, view
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 
+pytestmark = pytest.mark.slow
+
 
 class Stage:
     def __init__(self, directory: Path) -> None:

@@ -19,6 +19,8 @@ from tests.tui.group_builders import view
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 
+pytestmark = pytest.mark.slow
+
 RESET = "share.auto.offset.reset"
 
 

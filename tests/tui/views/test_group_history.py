@@ -32,6 +32,7 @@ async def open_history(ui: Console) -> None:
     await ui.press("h")
 
 
+@pytest.mark.slow
 async def test_group_history_shows_when_the_lag_began_and_which_members_left(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -78,6 +79,7 @@ async def test_group_history_and_problems_screens_show_the_same_lag_duration(
         assert any("billing is falling behind" in line and " 2h" in line for line in ui.lines)
 
 
+@pytest.mark.slow
 async def test_group_history_refreshes_automatically(monkeypatch: pytest.MonkeyPatch) -> None:
     """The interval grows when a read is slow."""
     calls: list[float] = []
@@ -145,6 +147,7 @@ async def test_group_history_stays_visible_with_a_warning_if_a_refresh_fails(
         await ui.until(lambda: "is silent" not in ui.text)
 
 
+@pytest.mark.slow
 async def test_group_history_shows_the_lag_observed_by_ktui_if_the_offsets_topic_is_unreadable(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

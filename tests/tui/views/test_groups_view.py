@@ -27,6 +27,7 @@ async def publish_groups(ui: Console, groups: GroupsSnapshot) -> None:
     await ui.settle()
 
 
+@pytest.mark.slow
 async def test_each_group_has_a_row_with_its_lag_and_status() -> None:
     async with console(small(), size=(84, 24)) as ui:
         await ui.press("6")
@@ -40,6 +41,7 @@ async def test_each_group_has_a_row_with_its_lag_and_status() -> None:
         assert ui.line_with("connect-x").split() == ["connect-x", "Stable", "…", "…"]
 
 
+@pytest.mark.slow
 async def test_group_rows_show_consume_and_produce_rates() -> None:
     async with console(small(), size=(160, 45)) as ui:
         await ui.press("6")
@@ -56,6 +58,7 @@ async def test_group_rows_show_consume_and_produce_rates() -> None:
         }
 
 
+@pytest.mark.slow
 async def test_only_the_groups_visible_on_screen_are_polled() -> None:
     many = tuple(listed(f"g{number:05d}") for number in range(10_000))
     async with console(small()) as ui:
@@ -76,6 +79,7 @@ async def test_only_the_groups_visible_on_screen_are_polled() -> None:
         assert ui.feed.wanted_groups is NO_INTEREST
 
 
+@pytest.mark.slow
 async def test_cursor_follows_the_group_with_the_highest_time_lag_until_the_user_presses_a_key() -> None:
     groups = view(
         details={"billing": BILLING, "archiver": detail("archiver", part(0, 0, 500, behind_s=50.0))}
@@ -135,6 +139,7 @@ async def test_groups_can_be_filtered_and_sorted() -> None:
         assert ui.text.index("billing") < ui.text.index("archiver")
 
 
+@pytest.mark.slow
 async def test_groups_of_an_unresponsive_coordinator_are_marked_as_stale() -> None:
     fault = ReadFailure("list of groups", "broker 2", "did not answer in 5 s", NOW)
     groups = view(listed("a"), listed("b", coordinator=2), stale_coordinators=frozenset({2}), faults=(fault,))
@@ -146,6 +151,7 @@ async def test_groups_of_an_unresponsive_coordinator_are_marked_as_stale() -> No
         assert "▲ list of groups, broker 2: did not answer in 5 s" in ui.text
 
 
+@pytest.mark.slow
 async def test_empty_group_list_mentions_that_the_user_may_lack_permission() -> None:
     async with console(small()) as ui:
         await ui.press("6")
@@ -153,6 +159,7 @@ async def test_empty_group_list_mentions_that_the_user_may_lack_permission() -> 
         assert "No consumer groups exist, or you are not authorized to describe any." in ui.text
 
 
+@pytest.mark.slow
 async def test_empty_group_list_says_it_is_incomplete_if_a_coordinator_is_unresponsive() -> None:
     async with console(small()) as ui:
         await ui.press("6")
@@ -161,6 +168,7 @@ async def test_empty_group_list_says_it_is_incomplete_if_a_coordinator_is_unresp
         assert "some brokers have not reported their groups" in ui.text
 
 
+@pytest.mark.slow
 async def test_group_page_lists_partitions_and_members() -> None:
     async with console(small()) as ui:
         await ui.press("6")
@@ -190,6 +198,7 @@ async def test_group_page_lists_partitions_and_members() -> None:
         assert ui.lines[2].startswith("Groups")
 
 
+@pytest.mark.slow
 async def test_group_page_says_when_the_requested_group_does_not_exist() -> None:
     async with console(small()) as ui:
         await ui.press("colon")
@@ -199,6 +208,7 @@ async def test_group_page_says_when_the_requested_group_does_not_exist() -> None
         assert "Group nope does not exist, or you are not authorized to describe it." in ui.text
 
 
+@pytest.mark.slow
 async def test_groups_tab_lists_the_consumers_of_a_topic() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "tab")
@@ -218,6 +228,7 @@ async def test_groups_tab_lists_the_consumers_of_a_topic() -> None:
         assert ui.lines[2].startswith("billing")
 
 
+@pytest.mark.slow
 async def test_groups_tab_of_a_topic_excludes_lag_on_other_topics() -> None:
     both = detail("billing", part(0, 0, 7), part(5, 0, 90, topic="payments"))
     async with console(small(), first_topic="orders") as ui:
@@ -226,6 +237,7 @@ async def test_groups_tab_of_a_topic_excludes_lag_on_other_topics() -> None:
         assert ui.line_with("billing").split()[:4] == ["billing", "Stable", "?", "7"]
 
 
+@pytest.mark.slow
 async def test_paused_groups_screen_polls_nothing_and_keeps_its_rows() -> None:
     async with console(small()) as ui:
         await ui.press("6")
@@ -238,6 +250,7 @@ async def test_paused_groups_screen_polls_nothing_and_keeps_its_rows() -> None:
         assert "other" in ui.text
 
 
+@pytest.mark.slow
 async def test_control_characters_in_group_fields_are_escaped() -> None:
     bad = "\x1b[2Jgroup"
     member = replace(READER, client_id="\x1b]0;x\x07", host="\x9b1m")
@@ -252,6 +265,7 @@ async def test_control_characters_in_group_fields_are_escaped() -> None:
             assert line.isprintable()
 
 
+@pytest.mark.slow
 async def test_partitions_of_the_selected_group_are_shown_below_the_group_list() -> None:
     async with console(small()) as ui:
         await ui.press("6")
@@ -262,6 +276,7 @@ async def test_partitions_of_the_selected_group_are_shown_below_the_group_list()
         assert "COMMITTED" in ui.text
 
 
+@pytest.mark.slow
 async def test_empty_group_list_explains_that_the_offsets_topic_cannot_be_created() -> None:
     fault = ReadFailure(INTERNAL_TOPIC, "__consumer_offsets", "offsets.topic.replication.factor is 4", NOW)
     async with console(replace(small(), faults=(fault,))) as ui:
@@ -270,6 +285,7 @@ async def test_empty_group_list_explains_that_the_offsets_topic_cannot_be_create
         assert "No groups: __consumer_offsets cannot be created. Press 5 for the cause." in ui.text
 
 
+@pytest.mark.slow
 async def test_an_offline_partition_shows_wherever_its_group_does() -> None:
     orders = topic("orders", [partition(0, [1]), partition(1, [2], [])])
     parts = [part(index, 60, 100, status=LagStatus.STOPPED, member=None) for index in (0, 1)]
@@ -290,6 +306,7 @@ async def test_an_offline_partition_shows_wherever_its_group_does() -> None:
     ] == [True, False]
 
 
+@pytest.mark.slow
 async def test_abandoned_groups_come_last_until_the_user_sorts_by_time_lag() -> None:
     async with console(production_builders.snapshot()) as ui:
         await ui.press("6")
@@ -325,6 +342,7 @@ def test_exports_and_filters_keep_the_released_state_names(status: LagStatus, ex
     assert exported in displayed_states(row.cells[1])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("state", ["Empty", None])
 async def test_abandoned_groups_stay_on_screen_once_they_are_read(state: str | None) -> None:
     abandoned = [replace(listed(f"old-{number:03}"), state=state) for number in range(200)]

@@ -34,6 +34,7 @@ def repaints(monkeypatch: pytest.MonkeyPatch) -> list[Widget]:
     return made
 
 
+@pytest.mark.slow
 @pytest.mark.extended(only=["zookeeper-*"])
 @pytest.mark.parametrize("key", VIEWS)
 @pytest.mark.parametrize("snapshot", [small(), zookeeper(small().topics)], ids=["kraft", "zookeeper"])
@@ -51,6 +52,7 @@ async def test_console_does_not_redraw_while_the_cluster_is_idle(
         assert repaints == []
 
 
+@pytest.mark.slow
 async def test_quorum_offset_changes_cause_no_redraw_outside_the_quorum_screen(
     repaints: list[Widget],
 ) -> None:
@@ -64,6 +66,7 @@ async def test_quorum_offset_changes_cause_no_redraw_outside_the_quorum_screen(
             assert repaints == [], key
 
 
+@pytest.mark.slow
 async def test_quorum_screen_shows_a_new_high_watermark_only_at_the_next_periodic_refresh() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
@@ -74,6 +77,7 @@ async def test_quorum_screen_shows_a_new_high_watermark_only_at_the_next_periodi
         assert "9,999" in ui.text
 
 
+@pytest.mark.slow
 async def test_periodic_refresh_redraws_only_the_header_if_no_data_has_changed(
     repaints: list[Widget],
 ) -> None:
@@ -86,6 +90,7 @@ async def test_periodic_refresh_redraws_only_the_header_if_no_data_has_changed(
         assert ui.header.endswith("3s old")
 
 
+@pytest.mark.slow
 async def test_hidden_screen_is_not_redrawn_when_its_data_changes(repaints: list[Widget]) -> None:
     async with console(small()) as ui:
         await ui.press("4", "3")
@@ -96,6 +101,7 @@ async def test_hidden_screen_is_not_redrawn_when_its_data_changes(repaints: list
         assert not any(widget in hidden.walk_children() for widget in repaints)
 
 
+@pytest.mark.slow
 async def test_topic_rows_are_rebuilt_every_second_only_while_there_is_recent_traffic(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

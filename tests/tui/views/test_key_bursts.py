@@ -14,6 +14,8 @@ from ktui.tui.views.topics import changes
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 
+pytestmark = pytest.mark.slow
+
 NAMED = {"\r": "enter", "\t": "tab", "\x1b": "escape", "\x15": "ctrl+u"}
 
 

@@ -82,6 +82,7 @@ def test_key_bar_shows_custom_keys() -> None:
     assert "f3 pause" in shown(GLOBAL, 80, keymap={"pause": "f3,x"})
 
 
+@pytest.mark.slow
 async def test_export_shortcut_saves_the_current_screen_as_text_and_as_svg(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -79,6 +79,7 @@ async def rest(ui: Console) -> None:
     await ui.move(replace(rates, revision=ui.app.state.rates.revision + 1), 1)
 
 
+@pytest.mark.slow
 async def test_only_the_visible_rows_are_read_and_no_total_is_drawn() -> None:
     async with opened(logs := brokers()) as ui:
         assert not read(logs)
@@ -89,6 +90,7 @@ async def test_only_the_visible_rows_are_read_and_no_total_is_drawn() -> None:
         assert all("▅" * 13 in ui.line_with(name) for name in visible)
 
 
+@pytest.mark.slow
 async def test_rows_beyond_the_budget_say_so_and_a_topic_can_still_be_opened() -> None:
     async with opened(logs := brokers(), size=(160, 75)) as ui:
         await rest(ui)
@@ -103,6 +105,7 @@ async def test_rows_beyond_the_budget_say_so_and_a_topic_can_still_be_opened() -
         assert len(lookups(logs)) <= AUTOMATIC_LOOKUPS
 
 
+@pytest.mark.slow
 async def test_busy_brokers_give_fewer_topics_a_past_within_their_budget_of_time() -> None:
     logs = brokers()
     logs.lookup_s = dict.fromkeys(NAMES, 0.001)
@@ -113,6 +116,7 @@ async def test_busy_brokers_give_fewer_topics_a_past_within_their_budget_of_time
         assert 0.001 * len(lookups(logs)) <= 3 * 0.5
 
 
+@pytest.mark.slow
 def test_lists_leave_enough_of_the_brokers_time_for_a_page(monkeypatch: pytest.MonkeyPatch) -> None:
     logs = brokers()
     logs.lookup_s = dict.fromkeys(NAMES, 0.001)
@@ -129,6 +133,7 @@ def test_lists_leave_enough_of_the_brokers_time_for_a_page(monkeypatch: pytest.M
     assert next_topics(unread, live(True).per_s, history.affordable_lookups()) == unread[:1]
 
 
+@pytest.mark.slow
 async def test_cluster_with_few_active_partitions_in_each_topic_is_read_whole() -> None:
     logs = brokers()
     logs.logs = {name: own[:3] + [[]] * (PARTITIONS - 3) for name, own in logs.logs.items()}
@@ -137,6 +142,7 @@ async def test_cluster_with_few_active_partitions_in_each_topic_is_read_whole() 
         assert ui.app.state.rates.past.periods.keys() >= {CLUSTER, *NAMES}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("losses", [1, 2])
 async def test_lost_request_pauses_the_backfill_and_its_topics_are_retried_once(
     losses: int, monkeypatch: pytest.MonkeyPatch
@@ -165,6 +171,7 @@ async def test_lost_request_pauses_the_backfill_and_its_topics_are_retried_once(
         assert "▅" * 13 in ui.line_with(NAMES[5])
 
 
+@pytest.mark.slow
 async def test_overview_reads_the_changed_topics_that_it_lists() -> None:
     async with opened(logs := brokers(), first_screen="overview", size=(160, 45)) as ui:
         changed = live(True).with_changes({NAMES[-1]: TrafficChange("drop", NOW - 2, 400, 41)})
@@ -174,6 +181,7 @@ async def test_overview_reads_the_changed_topics_that_it_lists() -> None:
         assert read(logs) >= {NAMES[0], NAMES[-1]}
 
 
+@pytest.mark.slow
 async def test_page_of_a_topic_that_cannot_be_read_says_so() -> None:
     logs = brokers()
     logs.configs[NAMES[0]] = {"remote.storage.enable": "true"}
@@ -187,6 +195,7 @@ async def test_page_of_a_topic_that_cannot_be_read_says_so() -> None:
         assert "tiered" in ui.line_with("no past:")
 
 
+@pytest.mark.slow
 async def test_page_explains_the_past_of_a_compacted_topic_only() -> None:
     logs = brokers()
     logs.configs[NAMES[0]] = {"cleanup.policy": "compact"}
@@ -199,6 +208,7 @@ async def test_page_explains_the_past_of_a_compacted_topic_only() -> None:
         assert "past:" not in ui.text
 
 
+@pytest.mark.slow
 async def test_rows_that_only_scroll_by_are_not_read() -> None:
     async with opened(logs := brokers()) as ui:
         for _ in range(3):
@@ -209,6 +219,7 @@ async def test_rows_that_only_scroll_by_are_not_read() -> None:
         assert read(logs) == ui.app.pages.view.visible_topics()
 
 
+@pytest.mark.slow
 async def test_backfill_pauses_while_a_broker_has_a_problem() -> None:
     async with opened(logs := brokers()) as ui:
         await ui.publish(replace(SNAPSHOT, brokers=(*SNAPSHOT.brokers[:2], broker(3, BrokerState.FENCED))))
@@ -220,12 +231,14 @@ async def test_backfill_pauses_while_a_broker_has_a_problem() -> None:
         assert "no past" not in ui.text
 
 
+@pytest.mark.slow
 async def test_cluster_that_only_seemed_idle_leaves_the_budget_to_the_visible_rows() -> None:
     async with opened(brokers(), is_active=False) as ui:
         await rest(ui)
         assert "▅" * 13 in ui.line_with(NAMES[0])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reason", ["disabled", "tiered"])
 async def test_exclusions_also_apply_to_an_opened_topic(reason: str) -> None:
     logs = brokers()
@@ -243,6 +256,7 @@ def test_busiest_topics_are_read_first_and_a_costly_one_once_half_of_the_budget_
     assert next_topics(topics, per_s.get, 1_000, is_half_spent=True) == [topics[3]]
 
 
+@pytest.mark.slow
 def test_busiest_topics_keep_their_past_if_reading_the_whole_cluster_runs_out_of_time(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -254,6 +268,7 @@ def test_busiest_topics_keep_their_past_if_reading_the_whole_cluster_runs_out_of
     assert past.missing == set(NAMES[:15])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("epoch", "up_s", "past_s"), [(5, 300, 300), (5, 5_000, 900), (5, None, 0), (0, None, 900)]
 )
@@ -271,6 +286,7 @@ def test_broker_has_no_past_from_before_its_known_start(
         assert sum(end - start for start, end, _ in past.periods.get(key, ())) == expected_s
 
 
+@pytest.mark.slow
 async def test_list_is_not_read_until_the_rates_that_order_it_are_known() -> None:
     cluster = samples.Cluster(*(samples.topic(name) for name in NAMES), epoch=NOW - 3)
     for second in range(3):
@@ -318,6 +334,7 @@ async def wait(ui: Console, logs: FakeLogs, seconds: int) -> None:
     await rest(ui)
 
 
+@pytest.mark.slow
 async def test_slow_start_is_retried_when_the_brokers_are_quick_again() -> None:
     async with opened_slowly(logs := brokers()) as ui:
         logs.lookup_s = {}
@@ -327,6 +344,7 @@ async def test_slow_start_is_retried_when_the_brokers_are_quick_again() -> None:
         assert has_past(ui, CLUSTER)
 
 
+@pytest.mark.slow
 async def test_slow_start_is_retried_only_once() -> None:
     async with opened_slowly(logs := brokers()) as ui:
         logs.lookup_s = {NAMES[0]: 0.2}
@@ -337,6 +355,7 @@ async def test_slow_start_is_retried_only_once() -> None:
         assert spent[0] < spent[1] == spent[2]
 
 
+@pytest.mark.slow
 async def test_refresh_renews_the_budget_at_most_once_a_minute_and_not_while_a_broker_is_slow() -> None:
     async with opened_slowly(logs := brokers()) as ui:
         paced = ui.app.state.past_traffic._history._brokers[1]

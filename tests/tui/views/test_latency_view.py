@@ -10,6 +10,8 @@ from tests.adapters.latency.measurements import STALLING, activity, diagnosed
 from tests.tui.builders import NOW, small, without_broker_2
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 BUSY = activity(handler_idle=0.03, request_queue=165, topic_shares=(("clicks", 0.84),))
 LATENCY = LatencySnapshot(
     diagnosed(activity(remote=187), (STALLING, BUSY), activity()),

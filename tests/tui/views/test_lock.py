@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ktui.adapters.changes.lock import WriteLock
 from tests.tui.builders import small
 from tests.tui.harness import console
+
+pytestmark = pytest.mark.slow
 
 
 async def test_typing_the_cluster_name_makes_a_locked_console_writable_for_15_minutes() -> None:

@@ -32,6 +32,8 @@ from tests.tui.scripted_feed import SilentPool
 from tests.tui.views import administration
 from tests.tui.views.sample_acls import RULES
 
+pytestmark = pytest.mark.slow
+
 GROUPS = ("billing", "dead-1", "dead-2")
 USERS = ("ann", "bob", "cat")
 

@@ -86,6 +86,7 @@ async def opened(
         yield ui
 
 
+@pytest.mark.slow
 async def test_mirror_screen_checks_both_directions_and_lists_problems_first(peer: Peer) -> None:
     async with opened("mirror prod", "Copied from a to a.events", size=(160, 30)) as ui:
         assert peer.checked[:2] == [("prod", "standby"), ("standby", "prod")]
@@ -95,6 +96,7 @@ async def test_mirror_screen_checks_both_directions_and_lists_problems_first(pee
         assert ui.text.index("audit") < ui.text.index("billing")
 
 
+@pytest.mark.slow
 async def test_mirror_screen_shows_only_the_target_cluster_while_the_source_is_down(peer: Peer) -> None:
     peer.error = NoResponseError("no response")
     async with opened("mirror prod", "Could not check the cluster prod: no response") as ui:
@@ -102,6 +104,7 @@ async def test_mirror_screen_shows_only_the_target_cluster_while_the_source_is_d
         assert "billing" in ui.text
 
 
+@pytest.mark.slow
 async def test_mirror_screen_checks_the_remote_cluster_even_if_the_local_cluster_is_down(
     peer: Peer,
 ) -> None:
@@ -110,6 +113,7 @@ async def test_mirror_screen_checks_the_remote_cluster_even_if_the_local_cluster
         assert set(peer.checked) == {(None, "prod")}
 
 
+@pytest.mark.slow
 async def test_mirror_screen_checks_only_one_direction_if_both_profiles_are_the_same_cluster(
     peer: Peer,
 ) -> None:
@@ -118,6 +122,7 @@ async def test_mirror_screen_checks_only_one_direction_if_both_profiles_are_the_
         assert set(peer.checked) == {("prod", "standby")}
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("peer")
 async def test_each_row_shows_its_direction_if_mirroring_is_bidirectional(
     monkeypatch: pytest.MonkeyPatch,
@@ -132,6 +137,7 @@ async def test_each_row_shows_its_direction_if_mirroring_is_bidirectional(
         assert rows == [["p", "→", "s"], ["s", "→", "p"]]
 
 
+@pytest.mark.slow
 async def test_mirror_screen_does_not_retry_authentication_until_the_user_refreshes(peer: Peer) -> None:
     peer.error = ConfigError("no password")
     async with opened("mirror prod", "no password") as ui:
@@ -143,6 +149,7 @@ async def test_mirror_screen_does_not_retry_authentication_until_the_user_refres
         await ui.until(lambda: peer.attempts == 2)
 
 
+@pytest.mark.slow
 async def test_mirror_screen_refuses_to_connect_to_another_cluster_if_switching_is_disabled(
     peer: Peer,
 ) -> None:
@@ -150,12 +157,14 @@ async def test_mirror_screen_refuses_to_connect_to_another_cluster_if_switching_
         assert peer.attempts == 0
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("peer")
 async def test_mirror_screen_reports_an_unknown_profile() -> None:
     async with opened("mirror prd", "there is no profile prd") as ui:
         assert "billing" not in ui.text
 
 
+@pytest.mark.slow
 async def test_replay_lists_a_mirroring_problem_but_refuses_to_open_the_mirror_screen(tmp_path: Path) -> None:
     cluster = RecordedCluster(tmp_path / "r")
     stopped_at = cluster.now - 600

@@ -1,5 +1,7 @@
 from __future__ import annotations
 
+import pytest
+
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.application.picker import Picker
@@ -14,6 +16,7 @@ def target(ui, command):
     return ui.app.dispatch._current_selection(BY_NAME[command])
 
 
+@pytest.mark.slow
 async def test_the_map_reassigns_the_selected_topic(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         await ui.press("2", "g", "tab")
@@ -22,6 +25,7 @@ async def test_the_map_reassigns_the_selected_topic(monkeypatch, tmp_path):
         assert target(ui, "delete").topics == ("invoices",)
 
 
+@pytest.mark.slow
 async def test_the_key_bar_names_a_target_that_is_not_the_row(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         await ui.until(lambda: ui.app.pages.view.shown_keys().get("elect") == "elect all")
@@ -33,6 +37,7 @@ async def test_the_key_bar_names_a_target_that_is_not_the_row(monkeypatch, tmp_p
         assert ui.app.page_stack.here == Location("why", "archiver")
 
 
+@pytest.mark.slow
 async def test_no_deletion_falls_through_to_a_parent(monkeypatch, tmp_path):
     places = [("partitions",), ("transactions",), ("chart", "orders"), ("why", "billing"), ("mirror",)]
     async with filled_console(monkeypatch, tmp_path) as ui:
@@ -42,6 +47,7 @@ async def test_no_deletion_falls_through_to_a_parent(monkeypatch, tmp_path):
             assert not {"delete", "delete-records", "delete-group"} & ui.app.dispatch.offered()
 
 
+@pytest.mark.slow
 async def test_a_key_picks_among_the_topics_of_a_problem_or_the_partitions_of_a_group(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         for screen, text, typed, expected in (
@@ -59,6 +65,7 @@ async def test_a_key_picks_among_the_topics_of_a_problem_or_the_partitions_of_a_
             assert ui.app.page_stack.here == expected
 
 
+@pytest.mark.slow
 async def test_the_problems_of_a_topic_are_one_step_from_it_and_leave_no_filter(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         await ui.command("topics invoices")
@@ -71,6 +78,7 @@ async def test_the_problems_of_a_topic_are_one_step_from_it_and_leave_no_filter(
         assert ui.app.pages.view.filter_text == ""
 
 
+@pytest.mark.slow
 async def test_no_change_ignores_a_marked_broker(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         await ui.press("2", "g", "space", "tab")
@@ -82,6 +90,7 @@ async def test_no_change_ignores_a_marked_broker(monkeypatch, tmp_path):
         assert not {"edit-config", "reassign", "elect"} & ui.app.dispatch.offered()
 
 
+@pytest.mark.slow
 async def test_a_subclass_still_decides_the_selected_topic(monkeypatch, tmp_path):
     monkeypatch.setattr(TopicsView, "current_topic", lambda _: "custom")
     async with filled_console(monkeypatch, tmp_path) as ui:
@@ -90,6 +99,7 @@ async def test_a_subclass_still_decides_the_selected_topic(monkeypatch, tmp_path
         assert ui.app.pages.view.location_for_command("show-records") == Location("tail", "custom")
 
 
+@pytest.mark.slow
 async def test_another_group_opens_on_its_first_row_and_part_of_a_name_gets_a_hint(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         await ui.command("group billing")

@@ -34,6 +34,7 @@ def keys(ui: Console, count: int) -> list[object]:
     return [ui.app.pages.view.table.listed_rows.row(index).key for index in range(count)]
 
 
+@pytest.mark.slow
 async def test_small_overview_names_the_broker_the_time_the_blocked_topics_and_the_controller() -> None:
     async with console(without_broker_2(healthy()), name="127.0.0.1:19092") as ui:
         parts = ("broker 2 down: 4", " 101 ", "13:59:19", LOGS, LEDGER, "writes are rejected", "at min ISR")
@@ -42,6 +43,7 @@ async def test_small_overview_names_the_broker_the_time_the_blocked_topics_and_t
         assert "elect" not in ui.keys
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("screen", "broken"), [("3", [LOGS, LEDGER]), ("4", [(LOGS, 0), (LEDGER, 0), (LEDGER, 1), (LEDGER, 2)])]
 )
@@ -67,6 +69,7 @@ async def test_broken_rows_come_first_in_colour_until_the_user_sorts(
         await ui.until(lambda: keys(ui, 1)[0] not in broken)
 
 
+@pytest.mark.slow
 async def test_unmoved_cursor_does_not_scroll_the_broken_rows_away() -> None:
     before = kraft([topic("archive", brokers=[1, 3]), *healthy().topics])
     async with console(before) as ui:
@@ -75,6 +78,7 @@ async def test_unmoved_cursor_does_not_scroll_the_broken_rows_away() -> None:
         await ui.until(lambda: LOGS in ui.text)
 
 
+@pytest.mark.slow
 def test_worst_first_lists_every_partition_in_the_order_of_a_plain_sort() -> None:
     chance = random.Random(1)
     topics = kraft(
@@ -96,6 +100,7 @@ def test_worst_first_lists_every_partition_in_the_order_of_a_plain_sort() -> Non
     assert [index.row_of(each[2:]) for each in ranked] == [*range(index.count)]
 
 
+@pytest.mark.slow
 async def test_offline_partition_counts_no_dead_replica_as_in_sync() -> None:
     dead = tuple(broker(each, BrokerState.MISSING) for each in (1, 2, 3))
     async with console(kraft([topic("orders", [partition(0, [1, 2, 3], leader=-1)])], brokers=dead)) as ui:
@@ -103,6 +108,7 @@ async def test_offline_partition_counts_no_dead_replica_as_in_sync() -> None:
         assert "0/3" in ui.line_with("none")
 
 
+@pytest.mark.slow
 async def test_overview_changes_with_the_header_while_its_rebuild_is_still_running(monkeypatch) -> None:
     async with console(healthy()) as ui:
         monkeypatch.setattr(ui.app.pages.view._rebuild, "request", lambda: None)
@@ -110,6 +116,7 @@ async def test_overview_changes_with_the_header_while_its_rebuild_is_still_runni
         assert "Broker 2 down" in ui.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("screen", "15")
 async def test_stale_data_is_not_called_free_of_problems(screen: str) -> None:
     async with console(kraft([topic("orders")])) as ui:
@@ -119,6 +126,7 @@ async def test_stale_data_is_not_called_free_of_problems(screen: str) -> None:
         assert "No problems" not in ui.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("state", ["down", "missing"])
 @pytest.mark.parametrize("screen", "25")
 async def test_dead_broker_is_found_by_its_displayed_and_its_exported_state(screen: str, state: str) -> None:
@@ -137,6 +145,7 @@ def test_topic_whose_min_isr_needs_every_replica_gets_a_note() -> None:
     assert ["one replica" in problem_title(each) for each in notes] == [True, False]
 
 
+@pytest.mark.slow
 async def test_small_overview_folds_the_groups_that_need_no_attention() -> None:
     groups = production_builders.groups()
     calm = tuple(each for each in groups.listed if groups.details[each.name].status.name == "OK")
@@ -146,6 +155,7 @@ async def test_small_overview_folds_the_groups_that_need_no_attention() -> None:
         assert ui.line_with("keeping up").split()[:2] == [str(len(calm)), "groups:"]
 
 
+@pytest.mark.slow
 async def test_escape_clears_the_filter_and_then_the_marks() -> None:
     async with console(healthy()) as ui:
         await ui.press("3", "space", "slash", "b", "enter", "escape")

@@ -13,6 +13,8 @@ from tests.tui.builders import small
 from tests.tui.harness import SMALL, console
 from tests.tui.views.filled_console import filled_console
 
+pytestmark = pytest.mark.slow
+
 TAB_LINE = 3
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.tui.application.command_line import completions
@@ -20,6 +22,7 @@ def test_topics_complete_by_substring_only_if_none_has_the_prefix() -> None:
         ]
 
 
+@pytest.mark.slow
 async def test_a_tail_of_a_partial_name_lists_the_topics_that_contain_it() -> None:
     async with console(CLUSTER, size=(80, 24)) as ui:
         await ui.press("colon")

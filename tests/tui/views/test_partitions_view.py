@@ -13,6 +13,8 @@ from ktui.tui.views.partitions import rows
 from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 
+pytestmark = pytest.mark.slow
+
 
 def row(ui: Console, name: str, index: int) -> str:
     return next(line for line in ui.lines if line.split()[:2] == [name, str(index)])

@@ -18,6 +18,8 @@ from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console
 from tests.tui.rate_builders import rates
 
+pytestmark = pytest.mark.slow
+
 NOW_MS: Final = round(1000 * NOW)
 LIVE: Final = rates({"orders": (5.0, 5.0), CLUSTER: (5.0, 5.0)})
 

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
+
 from ktui.adapters.client.connections.gate.activity import current_activity
 from ktui.tui.views.periodic_reader import PeriodicReader
 from tests.tui.builders import small
 from tests.tui.harness import console
 
 
+@pytest.mark.slow
 async def test_only_repeats_are_automatic_and_a_refresh_overtakes_one_that_is_held() -> None:
     are_automatic: list[bool] = []
 

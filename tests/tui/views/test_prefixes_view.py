@@ -1,9 +1,13 @@
 from __future__ import annotations
 
+import pytest
+
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes
 from tests.tui.builders import GIB, kraft, topic
 from tests.tui.harness import console
 from tests.tui.rate_builders import rates
+
+pytestmark = pytest.mark.slow
 
 RATES = {"pay.cards": (8.0,) * 8, "pay.refunds": (2.0,) * 8, "repay.loans": (40.0,) * 8}
 

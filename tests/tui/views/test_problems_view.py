@@ -14,6 +14,8 @@ from tests.tui.builders import broker, kraft, large, partition, small, topic, wi
 from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 
 async def test_healthy_cluster_shows_no_problems() -> None:
     async with console(small()) as ui:

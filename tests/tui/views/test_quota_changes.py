@@ -21,6 +21,8 @@ from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def kafka(monkeypatch: pytest.MonkeyPatch) -> SimulatedCluster:

@@ -13,6 +13,8 @@ from tests.adapters.recordings.studio import Studio
 from tests.tui.harness import Console
 from tests.tui.views.replay_console import replay, wait_for_header
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def path(tmp_path_factory: pytest.TempPathFactory) -> Path:

@@ -14,6 +14,8 @@ from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, 
 from tests.tui.harness import Console, console
 from tests.tui.views.replay_console import replay, wait_for_header
 
+pytestmark = pytest.mark.slow
+
 
 async def command(running: Console, text: str) -> None:
     await running.press("colon")

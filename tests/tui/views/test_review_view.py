@@ -23,6 +23,8 @@ from tests.tui.builders import small, topic
 from tests.tui.harness import Console, console
 from tests.tui.views.review_stubs import REVIEW, Reviewer
 
+pytestmark = pytest.mark.slow
+
 CLUSTER = SimpleNamespace(pool=None, target=ConnectionConfig(), publisher=SimpleNamespace(snapshot=small))
 
 

@@ -68,6 +68,7 @@ def with_broker_2_back(snapshot: ClusterSnapshot, came_at: float) -> ClusterSnap
     return replace(healthy, brokers=brokers, revision=snapshot.revision + 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("isr", "advice"), [((1, 2), "Broker 3 is out of sync"), ((1,), "No restart explains")]
 )
@@ -86,6 +87,7 @@ async def test_controlled_shutdown_can_explain_only_one_broker_leaving_the_isrs(
         assert "Next: broker" not in ui.text
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_check_opens_on_the_selected_broker(brokers: Brokers) -> None:
     async with opened(small(), "down") as ui:
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
@@ -95,6 +97,7 @@ async def test_safe_to_stop_check_opens_on_the_selected_broker(brokers: Brokers)
         assert "Brokers  3 known" in ui.text
 
 
+@pytest.mark.slow
 async def test_next_broker_is_safe_to_stop_only_after_the_restarted_one_stays_in_sync_for_a_while(
     brokers: Brokers,
 ) -> None:
@@ -108,6 +111,7 @@ async def test_next_broker_is_safe_to_stop_only_after_the_restarted_one_stays_in
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_check_advises_waiting_until_a_down_broker_is_back_in_sync(
     brokers: Brokers,
 ) -> None:
@@ -123,6 +127,7 @@ def with_single_replicas(*ids: int) -> ClusterSnapshot:
     return replace(small(), topics=TopicMap.of([*small().topics, audit]))
 
 
+@pytest.mark.slow
 async def test_rolling_restart_passes_over_a_broker_whose_stop_causes_an_outage(brokers: Brokers) -> None:
     async with opened(with_single_replicas(1)) as ui:
         await ui.until(lambda: "─ Broker 1: causes outage" in ui.text)
@@ -140,6 +145,7 @@ async def test_rolling_restart_passes_over_a_broker_whose_stop_causes_an_outage(
         )
 
 
+@pytest.mark.slow
 async def test_rolling_restart_halts_if_every_remaining_node_causes_an_outage(brokers: Brokers) -> None:
     async with opened(zookeeper(list(with_single_replicas(1, 2, 3).topics))) as ui:
         await ui.until(lambda: "Do not stop broker" in ui.text)
@@ -147,6 +153,7 @@ async def test_rolling_restart_halts_if_every_remaining_node_causes_an_outage(br
         assert all("causes outage" in ui.line_with(f"✕ {node} ") for node in (1, 2, 3))
 
 
+@pytest.mark.slow
 async def test_rolling_restart_names_a_broker_whose_outage_the_profile_accepts(brokers: Brokers) -> None:
     async with opened(with_single_replicas(1), ignore=("one-copy:aud*",)) as ui:
         await ui.until(lambda: "▲ Next: broker 1, but audit-0 would be offline." in ui.text)
@@ -155,6 +162,7 @@ async def test_rolling_restart_names_a_broker_whose_outage_the_profile_accepts(b
         assert f"{small().shares[1].leaders} leaders would move" in ui.text
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_check_stays_pending_while_no_broker_responds(brokers: Brokers) -> None:
     brokers.error = NoResponseError("no broker is responding")
     async with opened(small()) as ui:
@@ -166,6 +174,7 @@ async def test_safe_to_stop_check_stays_pending_while_no_broker_responds(brokers
         await ui.until(lambda: "Next: broker 1." in ui.text)
 
 
+@pytest.mark.slow
 async def test_rolling_restart_suggests_no_next_broker_while_zookeeper_is_down(brokers: Brokers) -> None:
     down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 600, blocks=True)
     async with opened(zookeeper([topic("orders")], faults=(down,))) as ui:
@@ -174,6 +183,7 @@ async def test_rolling_restart_suggests_no_next_broker_while_zookeeper_is_down(b
         assert "Next:" not in ui.text
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_verdict_is_unknown_if_some_topics_cannot_be_described(brokers: Brokers) -> None:
     hidden = ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 1 more topic", NOW)
     async with opened(replace(small(), faults=(hidden,))) as ui:
@@ -182,6 +192,7 @@ async def test_safe_to_stop_verdict_is_unknown_if_some_topics_cannot_be_describe
         assert "Next: broker" not in ui.text
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_verdict_outlasts_a_slow_check_but_not_an_overdue_one(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
@@ -194,6 +205,7 @@ async def test_safe_to_stop_verdict_outlasts_a_slow_check_but_not_an_overdue_one
         await ui.until(lambda: "Next: broker 1." in ui.text)
 
 
+@pytest.mark.slow
 async def test_outdated_safe_to_stop_verdict_is_withdrawn_if_the_next_check_hangs(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
@@ -203,6 +215,7 @@ async def test_outdated_safe_to_stop_verdict_is_withdrawn_if_the_next_check_hang
         brokers.is_held = False
 
 
+@pytest.mark.slow
 async def test_rolling_restart_counts_a_restarted_broker_as_done_only_after_a_waiting_period(
     brokers: Brokers,
 ) -> None:
@@ -235,6 +248,7 @@ async def test_rolling_restart_notices_a_broker_restart_while_another_screen_is_
         await ui.until(lambda: "Broker 2 came back" in ui.text)
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_screen_gives_one_verdict_for_stopping_all_marked_nodes_at_once(
     brokers: Brokers,
 ) -> None:
@@ -248,6 +262,7 @@ async def test_safe_to_stop_screen_gives_one_verdict_for_stopping_all_marked_nod
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["b-*"])
 @pytest.mark.parametrize(
     ("typed", "title"), [("1 3", "Nodes 1 and 3 together"), ("b", "Broker 2: yes"), ("3", "Broker 3")]
@@ -262,6 +277,7 @@ async def test_safe_to_stop_command_accepts_node_ids_or_a_rack(
         await ui.until(lambda: title in ui.text)
 
 
+@pytest.mark.slow
 async def test_rolling_restart_can_skip_a_broker_and_include_it_again(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
@@ -273,6 +289,7 @@ async def test_rolling_restart_can_skip_a_broker_and_include_it_again(brokers: B
         assert "Next: broker 1." in ui.text
 
 
+@pytest.mark.slow
 async def test_rolling_restart_tells_the_user_how_to_skip_a_controller(
     brokers: Brokers,
 ) -> None:
@@ -283,6 +300,7 @@ async def test_rolling_restart_tells_the_user_how_to_skip_a_controller(
         assert "press x to skip it" in " ".join(ui.text.split())
 
 
+@pytest.mark.slow
 async def test_leader_election_targets_the_restarted_broker_regardless_of_the_cursor(
     brokers: Brokers,
 ) -> None:
@@ -298,6 +316,7 @@ async def test_leader_election_targets_the_restarted_broker_regardless_of_the_cu
         assert ui.app.pages.view.selection_for_command("elect").values["broker"] == 2
 
 
+@pytest.mark.slow
 async def test_bell_rings_when_the_next_node_is_safe_to_stop(
     brokers: Brokers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -314,6 +333,7 @@ async def test_bell_rings_when_the_next_node_is_safe_to_stop(
         await ui.until(lambda: bool(rung))
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["size0"])
 @pytest.mark.parametrize("size", [(60, 20), (80, 24), (160, 45)])
 async def test_safe_to_stop_check_of_30_brokers_fits_every_terminal_size(
@@ -339,6 +359,7 @@ async def test_safe_to_stop_verdict_is_withdrawn_when_the_user_selects_different
         brokers.is_held = False
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["nowhere"])
 @pytest.mark.parametrize("typed", ["1 9", "nowhere"])
 async def test_safe_to_stop_command_reports_an_unknown_node_or_rack(brokers: Brokers, typed: str) -> None:
@@ -350,6 +371,7 @@ async def test_safe_to_stop_command_reports_an_unknown_node_or_rack(brokers: Bro
         assert "marked" not in ui.text
 
 
+@pytest.mark.slow
 async def test_rolling_restart_continues_after_the_user_skips_a_broker_that_is_down(brokers: Brokers) -> None:
     alone = topic("audit", [partition(0, (2,))])
     async with opened(without_broker_2(replace(small(), topics=TopicMap.of([alone]))), "g", "down") as ui:
@@ -368,6 +390,7 @@ def test_safe_to_stop_details_count_partitions_missing_from_metadata_without_lis
     assert plain(lines[-1]).strip() == "and 4,997 more"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("since", "holds_up"), [(NOW - 300, False), (NOW + 1, True)])
 async def test_stuck_group_blocks_a_rolling_restart_only_if_it_got_stuck_after_the_restart_began(
     brokers: Brokers, since: float, holds_up: bool
@@ -383,6 +406,7 @@ async def test_stuck_group_blocks_a_rolling_restart_only_if_it_got_stuck_after_t
         assert ("snooze the problem: press 5, then x." in ui.text) is holds_up
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_screen_says_how_to_resume_if_the_console_is_paused(brokers: Brokers) -> None:
     async with opened(small(), "p") as ui:
         await ui.until(lambda: "The console is paused. Press p to resume." in ui.text)
@@ -411,6 +435,7 @@ def test_safe_to_stop_summary_gives_the_total_number_of_partitions_that_would_go
     )
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_check_continues_in_the_background_only_if_the_bell_alert_is_enabled(
     brokers: Brokers,
 ) -> None:

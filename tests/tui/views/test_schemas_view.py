@@ -17,6 +17,8 @@ from tests.support.patience import SHORT_TIMEOUT_S
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 
+pytestmark = pytest.mark.slow
+
 ID = {"name": "id", "type": "int"}
 CURRENCY = {"name": "currency", "type": "string", "default": "EUR"}
 WIDE = (120, 40)

@@ -11,6 +11,8 @@ from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from tests.tui.builders import NOW, kraft, partition, sizes, topic
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 
 def with_stale_broker(broker: int) -> ClusterSnapshot:
     """Return a cluster in which broker 1 leads `orders`, and broker 2 leads `audit`."""

@@ -28,6 +28,7 @@ def test_only_a_state_at_the_end_is_completed(text: str, kind: Kind, expected: l
     assert [completed for _, completed in state_completions(text, kind)] == expected
 
 
+@pytest.mark.slow
 async def test_filter_suggests_states_and_tab_cycles_through_them() -> None:
     async with console(small(), size=(80, 24)) as ui:
         await ui.press("4", "slash")
@@ -41,6 +42,7 @@ async def test_filter_suggests_states_and_tab_cycles_through_them() -> None:
         assert "apply" in ui.keys
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("screen", "text", "expected"),
     [
@@ -58,6 +60,7 @@ async def test_non_preferred_leaders_can_be_listed(screen: str, text: str, expec
         assert [model.row(index).key for index in range(model.count)] == expected
 
 
+@pytest.mark.slow
 async def test_partitions_point_to_non_preferred_leaders_only_while_there_are_some() -> None:
     async with console(DISPLACED, size=(80, 24)) as ui:
         await ui.press("4")

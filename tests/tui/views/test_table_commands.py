@@ -38,6 +38,7 @@ async def exported(ui: Console, extension: str) -> str:
     return path.read_text()
 
 
+@pytest.mark.slow
 async def test_table_export_writes_exact_values_and_null_for_unknown_values() -> None:
     async with console(small(), first_screen="topics") as ui:
         await ui.move(busy())
@@ -54,6 +55,7 @@ async def test_table_export_writes_exact_values_and_null_for_unknown_values() ->
         assert (last["name"], last["msg_per_s"], last["bytes_per_s"]) == ("audit.log", None, None)
 
 
+@pytest.mark.slow
 async def test_export_shortcut_saves_a_screenshot_and_a_csv_with_spreadsheet_formulas_escaped() -> None:
     async with console(small(), first_screen="groups") as ui:
         ui.feed.publish(groups=view(listed("=cmd()"), listed(" padded")))
@@ -104,6 +106,7 @@ async def test_table_export_includes_all_rows_even_if_only_the_first_10_000_are_
         assert len(set((await exported(ui, "csv")).splitlines())) == 1 + count
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "message"),
     [
@@ -120,6 +123,7 @@ async def test_invalid_table_command_is_rejected_with_an_explanation(command: st
         assert any(message in note.message for note in ui.app._notifications)
 
 
+@pytest.mark.slow
 async def test_console_explains_why_a_pressed_key_does_nothing_on_the_current_screen() -> None:
     async with console(small()) as ui:
         await ui.press("9")
@@ -135,6 +139,7 @@ async def test_console_explains_why_a_pressed_key_does_nothing_on_the_current_sc
             assert [note.message for note in ui.app._notifications] == [message]
 
 
+@pytest.mark.slow
 async def test_valid_shortcuts_and_filter_text_trigger_no_unbound_key_warning() -> None:
     async with console(small()) as ui:
         await ui.press(
@@ -143,6 +148,7 @@ async def test_valid_shortcuts_and_filter_text_trigger_no_unbound_key_warning() 
         assert not ui.app._notifications
 
 
+@pytest.mark.slow
 async def test_key_that_opens_a_form_at_once_triggers_no_unbound_key_warning() -> None:
     async with console(small(), first_screen="topics") as ui:
         # Outside tests, Textual starts tasks eagerly, so the form opens before the key's action has returned.
@@ -158,6 +164,7 @@ async def test_key_that_opens_a_form_at_once_triggers_no_unbound_key_warning() -
         await ui.press("escape")
 
 
+@pytest.mark.slow
 async def test_key_bound_to_two_commands_runs_whichever_is_available_on_the_current_screen() -> None:
     async with console(
         small(), first_screen="partitions", keymap={"only-problems": "Z", "snooze": "Z"}
@@ -170,6 +177,7 @@ async def test_key_bound_to_two_commands_runs_whichever_is_available_on_the_curr
         await ui.until(lambda: any("Snoozed" in note.message for note in ui.app._notifications))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("screen", ["topics", "partitions", "overview", "problems"])
 async def test_long_names_that_differ_in_the_middle_stay_distinguishable_when_truncated(screen: str) -> None:
     names = [f"{'company.payments.' * 3}{region}{'.settlement.events' * 3}" for region in ("emea", "apac")]

@@ -79,6 +79,7 @@ def test_tab_bar_shows_every_shortcut_and_never_truncates_a_title_at_any_width()
             assert {current.title, *keys} <= set(text.split()) <= keys | titles
 
 
+@pytest.mark.slow
 async def test_clicking_the_overflow_tab_opens_a_menu_of_all_screens() -> None:
     async with console(small()) as ui:
         await ui.pilot.click("ScreenTabs", offset=(ui.lines[1].index("more"), 0))
@@ -97,6 +98,7 @@ def test_screen_menu_flags_the_upgrade_screen_if_an_upgrade_is_not_finalized() -
     assert max(len(plain(line)) for line in lines) <= 80
 
 
+@pytest.mark.slow
 async def test_digit_keys_and_tab_clicks_switch_screens() -> None:
     async with console(small()) as shown:
         for key, title in (("8", ""), ("2", "Brokers"), ("8", ""), ("3", "Topics")):

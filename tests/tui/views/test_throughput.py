@@ -19,6 +19,8 @@ from tests.tui.builders import NOW, kraft, small
 from tests.tui.harness import Console, console
 from tests.tui.rate_builders import busy, rates
 
+pytestmark = pytest.mark.slow
+
 WIDE = (160, 45)
 
 

@@ -54,6 +54,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     return made
 
 
+@pytest.mark.slow
 async def test_topic_page_shows_a_summary_and_the_partition_offsets(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         assert ui.lines[2] == "orders  ID AAECAwQFBgcICQoLDA0ODw"
@@ -63,6 +64,7 @@ async def test_topic_page_shows_a_summary_and_the_partition_offsets(cluster: Clu
         assert "create" not in ui.keys
 
 
+@pytest.mark.slow
 async def test_topic_details_are_polled_only_while_the_topic_page_is_open(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: cluster.requested == ["orders"])
@@ -75,6 +77,7 @@ async def test_topic_details_are_polled_only_while_the_topic_page_is_open(cluste
         assert cluster.requested == ["orders"] * 2
 
 
+@pytest.mark.slow
 async def test_topic_page_updates_its_summary_when_another_topic_is_opened() -> None:
     async with console(small()) as ui:
         await ui.press("3", "end", "enter", "escape", "home", "enter")
@@ -82,6 +85,7 @@ async def test_topic_page_updates_its_summary_when_another_topic_is_opened() -> 
         assert "size 120 MiB" in ui.lines[3]
 
 
+@pytest.mark.slow
 async def test_configuration_tab_lists_overrides_first_and_can_be_filtered(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.press("tab")
@@ -96,12 +100,14 @@ async def test_configuration_tab_lists_overrides_first_and_can_be_filtered(clust
         assert "[partitions]" in ui.text
 
 
+@pytest.mark.slow
 async def test_topic_page_shows_a_warning_if_reading_offsets_times_out(cluster: Cluster) -> None:
     cluster.faults = (ReadFailure("offsets", "orders, broker 2", "did not answer in 4 s", NOW),)
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: "▲ offsets, orders, broker 2: did not answer in 4 s" in ui.text)
 
 
+@pytest.mark.slow
 async def test_topic_page_reports_an_unknown_or_deleted_topic() -> None:
     async with console(small(), first_topic="nothing") as ui:
         assert "Topic nothing does not exist in this cluster." in ui.text
@@ -111,12 +117,14 @@ async def test_topic_page_reports_an_unknown_or_deleted_topic() -> None:
         assert "Topic orders does not exist in this cluster." in ui.text
 
 
+@pytest.mark.slow
 async def test_configuration_tab_reports_an_unknown_topic(cluster: Cluster) -> None:
     async with console(small(), first_topic="ordres", cluster=cluster) as ui:
         await ui.press("tab")
         assert "Topic ordres does not exist in this cluster." in ui.text
 
 
+@pytest.mark.slow
 async def test_topic_page_discards_the_old_offsets_when_the_topic_is_recreated(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: "1,234" in ui.text)
@@ -126,6 +134,7 @@ async def test_topic_page_discards_the_old_offsets_when_the_topic_is_recreated(c
         assert "1,234" not in ui.text
 
 
+@pytest.mark.slow
 async def test_topic_page_flags_the_changed_partitions_after_a_broker_fails() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.publish(without_broker_2(small()))
@@ -133,6 +142,7 @@ async def test_topic_page_flags_the_changed_partitions_after_a_broker_fails() ->
         assert sum(line[1:2] == "~" for line in ui.lines) == 6
 
 
+@pytest.mark.slow
 async def test_opening_another_topic_resets_the_page_to_the_partitions_tab() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "colon")
@@ -144,6 +154,7 @@ async def test_opening_another_topic_resets_the_page_to_the_partitions_tab() -> 
         assert ui.lines[2].startswith("orders")
 
 
+@pytest.mark.slow
 async def test_tab_key_cycles_through_tabs_and_only_the_visible_tab_is_drawn(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -159,6 +170,7 @@ async def test_tab_key_cycles_through_tabs_and_only_the_visible_tab_is_drawn(
             await ui.press("tab")
 
 
+@pytest.mark.slow
 async def test_topic_page_can_open_directly_on_the_configuration_tab(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.app.show_place(Location(ScreenName.TOPIC, "payments", "configuration"))
@@ -167,6 +179,7 @@ async def test_topic_page_can_open_directly_on_the_configuration_tab(cluster: Cl
         assert "[configuration]" in ui.text
 
 
+@pytest.mark.slow
 async def test_config_tab_explains_why_it_is_empty(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     async def fail(*_: Any, **__: Any) -> TopicDetails:
         raise NoResponseError("No broker is responding.")
@@ -179,6 +192,7 @@ async def test_config_tab_explains_why_it_is_empty(cluster: Cluster, monkeypatch
         await ui.until(lambda: "No broker is responding." in ui.text)
 
 
+@pytest.mark.slow
 async def test_config_filter_selects_the_exact_name_rather_than_a_longer_match(monkeypatch):
     async def fetch(pool, topic, *, timeout_s):
         names = ("delete.retention.ms", "retention.ms")
@@ -209,6 +223,7 @@ def test_member_count_is_shown_as_loading_until_the_group_is_described() -> None
     assert member_count(billing=group_builders.BILLING) == "2"
 
 
+@pytest.mark.slow
 async def test_topic_created_during_a_pause_is_not_called_missing() -> None:
     async with console(small()) as ui:
         await ui.press("p")

@@ -19,6 +19,8 @@ from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, 
 from tests.tui.harness import Console, console
 from tests.tui.rate_builders import rates
 
+pytestmark = pytest.mark.slow
+
 
 def names(ui: Console) -> list[str]:
     """Return the first column of every row."""

@@ -20,6 +20,7 @@ LEVELS = {"refunds": (12, 0), "scans": (60, 20), "checkins": (8, 24)} | {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_recorded", [False, True], ids=["live", "recorded"])
 async def test_changed_topics_stay_visible_beside_the_busiest(is_recorded: bool) -> None:
     *_, rates = watch({name: [a] * 100 + [b] * 120 for name, (a, b) in LEVELS.items()}, NOW - 220)
@@ -47,6 +48,7 @@ def marked(changes: dict[str, TrafficChange], seconds: int = 20) -> RatesSnapsho
     return rates.with_changes(changes)
 
 
+@pytest.mark.slow
 async def test_late_small_stop_comes_before_many_large_starts() -> None:
     async with console(kraft([topic(name, 1) for name in LEVELS]), size=(80, 24)) as ui:
         await ui.move(marked(STARTS), 0)
@@ -60,6 +62,7 @@ async def test_late_small_stop_comes_before_many_large_starts() -> None:
         await ui.until(lambda: ":stopped" in ui.text and ":topics" in ui.text)
 
 
+@pytest.mark.slow
 async def test_events_counts_the_changes_and_lists_all_that_fit() -> None:
     async with console(kraft([topic(name, 1) for name in LEVELS]), size=(160, 45)) as ui:
         await ui.move(marked(STARTS | {"refunds": STOP._replace(may_be_earlier=True)}), 0)
@@ -69,6 +72,7 @@ async def test_events_counts_the_changes_and_lists_all_that_fit() -> None:
         assert "by then" in ui.line_with("refunds")
 
 
+@pytest.mark.slow
 async def test_mark_beside_long_names_keeps_the_whole_sparkline_and_the_size() -> None:
     surged, _ = names = [f"prod.{name}.logistics.fleet.vehicle-positions.v2" for name in ("scans", "orders")]
     *_, rates = watch(dict.fromkeys(names, [20] * 120), NOW - 120)
@@ -81,6 +85,7 @@ async def test_mark_beside_long_names_keeps_the_whole_sparkline_and_the_size() -
         assert first.index("▅") == second.index("▅")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("brokers", [(1, 2), (1, 2, 3)])
 async def test_mark_gives_way_to_a_long_name_in_an_outage(brokers: tuple[int, ...]) -> None:
     names = [
@@ -103,6 +108,7 @@ def test_mark_omits_an_unknown_age(width: int) -> None:
     assert change_mark(TrafficChange("new", NOW - 20, 0, 9, True), NOW, width).text in (" started", " start")
 
 
+@pytest.mark.slow
 async def test_mark_moves_beside_a_short_name_that_a_filter_leaves() -> None:
     names = ["r-drop", "r-flat", *(f"prod.fleet-{n}.logistics.vehicle-positions.v2" for n in range(9))]
     *_, rates = watch(dict.fromkeys(names, [20] * 120), NOW - 120)
@@ -119,6 +125,7 @@ def test_marks_of_one_width_use_one_word(width: int, word: str) -> None:
     assert {change_mark(start, NOW, width).text.split()[0] for start in starts} == {word}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("ago_s", "span"), [(120, "[5 min]"), (420, "[1 h]")])
 async def test_chart_opens_with_the_marked_change_in_range(ago_s: int, span: str) -> None:
     async with console(kraft([topic("refunds", 1)])) as ui:
@@ -136,6 +143,7 @@ def test_mark_never_overstates_its_age(ago_s: int, age: str) -> None:
     assert change_mark(STOP, STOP.at + ago_s, TINY_MARK_WIDTH).text.strip() == f"stop {age}"
 
 
+@pytest.mark.slow
 async def test_hint_about_the_past_is_set_apart_from_the_order() -> None:
     async with console(kraft([topic("refunds", 1)]), size=(160, 45)) as ui:
         await ui.move(replace(marked({}), past=PastTraffic(end_ms=int(NOW * 1000))), 0)
@@ -144,6 +152,7 @@ async def test_hint_about_the_past_is_set_apart_from_the_order() -> None:
         assert "  busiest first" in ui.line_with("the past")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "mark"),
     [
@@ -165,6 +174,7 @@ async def test_pause_and_old_stop_are_noted_but_do_not_reorder_the_list(
         assert ("scans paused for 40s" in ui.text) == (change.kind == "pause")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("suffix", ["", ".logistics.fleet.vehicle-positions.v2"], ids=["short", "long"])
 @pytest.mark.parametrize("columns", [80, 120, 160])
 async def test_marks_move_no_column_and_tell_a_stop_from_a_drop(columns: int, suffix: str) -> None:
@@ -181,6 +191,7 @@ async def test_marks_move_no_column_and_tell_a_stop_from_a_drop(columns: int, su
         assert not {"▲", "▼"} & set(ui.text)
 
 
+@pytest.mark.slow
 async def test_spare_width_lengthens_the_sparklines() -> None:
     async with console(kraft([topic("scans", 1)]), size=(200, 24)) as ui:
         await ui.move(marked({}, 120), 0)
@@ -188,6 +199,7 @@ async def test_spare_width_lengthens_the_sparklines() -> None:
         await ui.until(lambda: "▅" * 30 in ui.line_with("scans"))
 
 
+@pytest.mark.slow
 async def test_nearly_equal_topics_keep_their_rows() -> None:
     async with console(kraft([topic(name, 1) for name in ("left", "right")])) as ui:
         await ui.press("3")
@@ -198,6 +210,7 @@ async def test_nearly_equal_topics_keep_their_rows() -> None:
             assert first in ui.lines[4]
 
 
+@pytest.mark.slow
 async def test_page_of_a_topic_shows_its_whole_mark() -> None:
     async with console(kraft([topic("refunds", 1)]), size=(80, 24)) as ui:
         await ui.move(marked({"refunds": STOP}), 0)
@@ -205,6 +218,7 @@ async def test_page_of_a_topic_shows_its_whole_mark() -> None:
         await ui.until(lambda: "stopped 7m ago, was 12" in ui.text)
 
 
+@pytest.mark.slow
 async def test_sort_key_cycles_back_to_changed_first() -> None:
     async with console(kraft([topic(name, 1) for name in LEVELS]), size=(80, 24)) as ui:
         await ui.move(marked({"refunds": STOP}), 0)
@@ -215,6 +229,7 @@ async def test_sort_key_cycles_back_to_changed_first() -> None:
         await ui.until(lambda: "refunds" in ui.lines[4] and "changed first" in ui.lines[2])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("column", ["bytes/s", "retention", "last write"])
 async def test_sparklines_stay_beside_long_names_and_a_sorted_column_that_was_hidden(column: str) -> None:
     names = ["scans", *(f"busy-{number}.logistics.fleet.vehicle-positions.v2" for number in range(5))]

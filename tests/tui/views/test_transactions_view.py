@@ -9,6 +9,8 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
+import pytest
+
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -21,6 +23,8 @@ from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import broker, kraft, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
+
+pytestmark = pytest.mark.slow
 
 SNAPSHOT = kraft([topic("orders", 2, brokers=(1,))], brokers=(broker(1),))
 

@@ -19,6 +19,8 @@ from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.views.upgrade_stubs import Check
 
+pytestmark = pytest.mark.slow
+
 CLUSTER = SimpleNamespace(
     pool=None,
     controllers=None,

@@ -20,6 +20,8 @@ from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 
+pytestmark = pytest.mark.slow
+
 
 class Stage:
     def __init__(self, directory: Path) -> None:

@@ -5,6 +5,8 @@ import pytest
 from ktui.widgets.bars.command_bar import CommandBar
 from tests.widgets.doubles import COLUMNS, CountingTable, WidgetApp
 
+pytestmark = pytest.mark.slow
+
 COMMANDS = ["topics", "topic", "brokers", "quorum"]
 
 

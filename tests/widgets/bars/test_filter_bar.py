@@ -1,10 +1,13 @@
 from __future__ import annotations
 
+import pytest
 from textual.events import Paste
 
 from ktui.widgets.bars.filter_bar import FilterBar
 from ktui.widgets.text.cells import line
 from tests.widgets.doubles import COLUMNS, LETTERS, CountingTable, Names, WidgetApp
+
+pytestmark = pytest.mark.slow
 
 
 class FilterApp(WidgetApp):

@@ -44,6 +44,7 @@ def test_the_current_tab_is_highlighted_without_shifting_the_others() -> None:
     assert Tone.CURRENT not in {run.tone for run in runs["groups"]}
 
 
+@pytest.mark.slow
 async def test_a_click_selects_a_tab() -> None:
     bar = TabBar()
     chosen: list[str] = []

@@ -56,6 +56,7 @@ async def until(happened: Callable[[], bool]) -> None:
             await asyncio.sleep(0.01)
 
 
+@pytest.mark.slow
 async def test_the_rendered_chart_fills_the_widget() -> None:
     chart = Chart(data())
     async with WidgetApp(chart).run_test(size=SIZE):
@@ -115,6 +116,7 @@ async def test_chart_defers_rapid_updates_and_draws_only_the_newest_data(drawing
         assert drawings[-1] - drawings[-2] >= 0.199
 
 
+@pytest.mark.slow
 async def test_a_resized_chart_is_redrawn_immediately(drawings: list[float]) -> None:
     chart = Chart(data(), pace_s=1000)
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:
@@ -140,6 +142,7 @@ async def test_hidden_chart_postpones_drawing_until_it_becomes_visible(drawings:
         assert len(drawings) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("theme", ["textual-dark", "textual-light", "ansi-dark", "ansi-light"])
 async def test_chart_series_have_distinct_colours_in_every_theme(theme: str) -> None:
     chart = Chart(data(count=5))

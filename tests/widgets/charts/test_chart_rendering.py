@@ -133,6 +133,7 @@ def test_chart_legend_says_when_the_newest_sample_is_missing() -> None:
     assert lines(one(values=(*RISING[:-1], None)))[1] == "msg/s  ━ payments no sample"
 
 
+@pytest.mark.slow
 def test_chart_legend_wraps_to_more_lines_and_reports_omitted_series() -> None:
     def legend(width: int, height: int, count: int = 6) -> list[str]:
         series = tuple(ChartSeries(f"topic-{at}", TIMES, (5.0,) * SECONDS) for at in range(count))
@@ -149,6 +150,7 @@ def test_chart_legend_wraps_to_more_lines_and_reports_omitted_series() -> None:
     assert legend(50, 12) == ["msg/s  a topic-0 5  b topic-1 5  +4 more"]
 
 
+@pytest.mark.slow
 def test_live_chart_scrolls_only_when_enough_time_has_passed_for_a_whole_column() -> None:
     def body(second: int) -> list[str]:
         end = AT + 300 + second

@@ -25,6 +25,7 @@ print(Chart(ChartData("x", (ChartSeries("a", (1.0, 2.0), (1.0, 2.0)),))).export_
 """
 
 
+@pytest.mark.slow
 def test_drawing_a_plot_imports_plotext_but_not_its_documentation_modules() -> None:
     printed, loaded = loaded_by(DRAW + REPORT)
     assert "┤" in printed
@@ -43,6 +44,7 @@ def test_each_curve_is_drawn_in_a_different_colour() -> None:
     assert DOCUMENTATION not in sys.modules
 
 
+@pytest.mark.slow
 def test_plot_renders_identically_after_a_different_plot_was_drawn(
     capsys: pytest.CaptureFixture[str],
 ) -> None:

@@ -10,6 +10,8 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, Tone, line
 from tests.widgets.doubles import WidgetApp, shown_lines
 
+pytestmark = pytest.mark.slow
+
 SIZE = (80, 24)
 BODY: list[Line] = [line("6 partitions"), line("RF 3")]
 

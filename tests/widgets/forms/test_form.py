@@ -85,6 +85,7 @@ def test_form_field_validates_its_value_according_to_its_type(
     assert basic_field_error(spec, value) == error
 
 
+@pytest.mark.slow
 async def test_a_form_is_filled_and_submitted_by_keyboard() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -96,6 +97,7 @@ async def test_a_form_is_filled_and_submitted_by_keyboard() -> None:
         assert app.sent == [expected]
 
 
+@pytest.mark.slow
 async def test_typing_in_a_numeric_form_field_replaces_the_default() -> None:
     app = FormApp(fields=FIELDS[:2])
     async with app.run_test(size=SIZE) as pilot:
@@ -104,6 +106,7 @@ async def test_typing_in_a_numeric_form_field_replaces_the_default() -> None:
         assert app.results == [{"name": "orders", "partitions": "12"}]
 
 
+@pytest.mark.slow
 async def test_enter_moves_to_the_next_form_field_and_submits_from_the_last() -> None:
     app = FormApp(fields=FIELDS[:2])
     async with app.run_test(size=SIZE) as pilot:
@@ -114,6 +117,7 @@ async def test_enter_moves_to_the_next_form_field_and_submits_from_the_last() ->
         assert app.results == [{"name": "orders", "partitions": "6"}]
 
 
+@pytest.mark.slow
 async def test_form_shows_errors_in_place_of_the_hint_while_typing() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -126,6 +130,7 @@ async def test_form_shows_errors_in_place_of_the_hint_while_typing() -> None:
         assert remark(app, "partitions") == "! must be a whole number"
 
 
+@pytest.mark.slow
 async def test_submitting_an_invalid_form_moves_the_focus_to_the_first_invalid_field() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -137,6 +142,7 @@ async def test_submitting_an_invalid_form_moves_the_focus_to_the_first_invalid_f
         assert next(iter(app.form.query(FieldRow))).field.has_focus
 
 
+@pytest.mark.slow
 async def test_form_field_drops_its_broker_default_hint_once_the_value_is_edited() -> None:
     app = FormApp(fields=(FIELDS[0], replace(FIELDS[1], origin="the brokers' default")))
     async with app.run_test(size=SIZE) as pilot:
@@ -145,6 +151,7 @@ async def test_form_field_drops_its_broker_default_hint_once_the_value_is_edited
         assert remark(app, "partitions") == ""
 
 
+@pytest.mark.slow
 async def test_form_shows_the_error_and_keeps_its_values_if_the_submission_is_rejected() -> None:
     refused = FormOutcome(
         ok=False, message="Replication factor 5 is larger than 3.", errors={"partitions": "no"}
@@ -162,6 +169,7 @@ async def test_form_shows_the_error_and_keeps_its_values_if_the_submission_is_re
         assert app.results == [{**app.sent[0], "partitions": "61"}]
 
 
+@pytest.mark.slow
 async def test_form_keeps_the_entered_values_when_more_fields_are_added() -> None:
     kinds = FieldSpec("kind", "Kind", kind=FieldKind.CHOICE, value="a", choices=("a", "b"))
     needs_login = FormOutcome(
@@ -182,6 +190,7 @@ async def test_form_keeps_the_entered_values_when_more_fields_are_added() -> Non
         assert app.results == [app.sent[1]]
 
 
+@pytest.mark.slow
 async def test_form_stays_open_and_shows_the_error_if_submitting_raises_an_exception() -> None:
     app = FormApp(OSError("connection lost"))
     async with app.run_test(size=SIZE) as pilot:
@@ -193,6 +202,7 @@ async def test_form_stays_open_and_shows_the_error_if_submitting_raises_an_excep
         assert len(app.results) == 1
 
 
+@pytest.mark.slow
 async def test_form_ignores_further_submits_while_waiting_for_a_response() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -208,6 +218,7 @@ async def test_form_ignores_further_submits_while_waiting_for_a_response() -> No
         assert app.results == [None]
 
 
+@pytest.mark.slow
 async def test_form_preview_updates_with_the_field_values() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -215,6 +226,7 @@ async def test_form_preview_updates_with_the_field_values() -> None:
         assert part(pilot, "preview") == "create ord"
 
 
+@pytest.mark.slow
 async def test_escape_closes_the_form_without_submitting() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -224,6 +236,7 @@ async def test_escape_closes_the_form_without_submitting() -> None:
         assert app.sent == []
 
 
+@pytest.mark.slow
 async def test_form_with_six_fields_fits_into_80_by_24() -> None:
     fields = (*FIELDS[:3], FieldSpec("rf", "RF"), FieldSpec("isr", "Min in-sync"), FIELDS[3])
     app = FormApp(FormOutcome(ok=False, message="No."), fields=fields)
@@ -236,6 +249,7 @@ async def test_form_with_six_fields_fits_into_80_by_24() -> None:
         assert app.form.query_one("#send").region.bottom < 24
 
 
+@pytest.mark.slow
 async def test_form_buttons_stay_visible_with_many_fields_and_a_long_preview() -> None:
     fields = (
         *FIELDS[:1],
@@ -263,6 +277,7 @@ async def test_long_form_scrolls_to_keep_the_focused_field_visible() -> None:
         assert app.form.query_one("#fields").region.contains_region(focused.region)
 
 
+@pytest.mark.slow
 async def test_multiline_form_field_keeps_but_never_displays_pasted_control_characters() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -275,6 +290,7 @@ async def test_multiline_form_field_keeps_but_never_displays_pasted_control_char
         assert rows[3].field.render_line(0).text.rstrip() == "a=1?[2J?"
 
 
+@pytest.mark.slow
 async def test_enter_moves_past_a_choice_field_without_changing_it() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -286,6 +302,7 @@ async def test_enter_moves_past_a_choice_field_without_changing_it() -> None:
         assert rows[2].value == "delete"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("typed", "chosen"),
     [
@@ -304,6 +321,7 @@ async def test_typing_selects_a_choice(typed: str, chosen: str) -> None:
         assert app.form.values()["policy"] == chosen
 
 
+@pytest.mark.slow
 async def test_long_form_error_is_wrapped_rather_than_truncated() -> None:
     message = "this name and orders.eu differ only in . and _, which are the same in the names of metrics"
     app = FormApp(FormOutcome(ok=False, message="No.", errors={"name": message}))
@@ -317,6 +335,7 @@ async def test_long_form_error_is_wrapped_rather_than_truncated() -> None:
         assert app.form.query_one("#note").size.height == 1
 
 
+@pytest.mark.slow
 async def test_arrow_keys_move_the_cursor_between_and_within_form_fields() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -327,6 +346,7 @@ async def test_arrow_keys_move_the_cursor_between_and_within_form_fields() -> No
         assert (values["name"], values["policy"], values["config"]) == ("d", "compact", "ac\nb")
 
 
+@pytest.mark.slow
 async def test_enter_in_a_password_field_submits_the_form() -> None:
     fields = (FieldSpec("password", "Password", kind=FieldKind.SECRET), FieldSpec("name", "Mechanism"))
     app = FormApp(fields=fields)
@@ -336,6 +356,7 @@ async def test_enter_in_a_password_field_submits_the_form() -> None:
         assert app.sent == [{"password": "x", "name": ""}]
 
 
+@pytest.mark.slow
 async def test_focus_returns_to_the_same_field_after_a_submission_is_rejected() -> None:
     app = FormApp(FormOutcome(ok=False, message="No broker is responding."))
     async with app.run_test(size=SIZE) as pilot:
@@ -346,6 +367,7 @@ async def test_focus_returns_to_the_same_field_after_a_submission_is_rejected() 
         assert app.form.values()["partitions"] == "7"
 
 
+@pytest.mark.slow
 async def test_form_displays_a_control_character_as_a_question_mark_without_altering_the_value() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -356,6 +378,7 @@ async def test_form_displays_a_control_character_as_a_question_mark_without_alte
         assert shown_lines(app.form.query(FieldRow).first().field)[0] == "a?[2Jb"
 
 
+@pytest.mark.slow
 async def test_conditional_form_field_is_submitted_empty_if_its_condition_is_not_met() -> None:
     which = FieldSpec("who", "User", value="all", kind=FieldKind.CHOICE, choices=("all", "one"))
     name = FieldSpec("name", "Name", required=True, when=("who", frozenset({"one"})))
@@ -368,6 +391,7 @@ async def test_conditional_form_field_is_submitted_empty_if_its_condition_is_not
         assert app.sent == [{"who": "all", "name": "", "rate": "5"}]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", ["ctrl+x", "ctrl+c"])
 @pytest.mark.parametrize(("kind", "copied"), [(FieldKind.SECRET, ""), (FieldKind.TEXT, "hunter2")])
 async def test_cut_and_copy_in_a_password_field_leave_the_clipboard_empty(

@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import pytest
 from textual.strip import Strip
 
 from ktui.widgets.lines.lines_panel import LinesPanel
@@ -41,6 +42,7 @@ async def test_text_panel_truncates_long_lines_and_keeps_empty_lines() -> None:
         assert shown_lines(panel)[:3] == ["x" * 39 + "…", "", "end"]
 
 
+@pytest.mark.slow
 async def test_navigation_keys_scroll_a_focused_text_panel() -> None:
     panel = LinesPanel(numbered(100), focusable=True)
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:
@@ -55,6 +57,7 @@ async def test_navigation_keys_scroll_a_focused_text_panel() -> None:
         assert shown_lines(panel)[0] == "line 0"
 
 
+@pytest.mark.slow
 async def test_text_panel_keeps_its_scroll_position_when_lines_change() -> None:
     panel = LinesPanel(numbered(100), focusable=True)
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:

@@ -4,6 +4,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
 
+import pytest
 from textual import on
 from textual.app import App, ComposeResult
 from textual.geometry import Region
@@ -141,6 +142,7 @@ async def test_cursor_does_not_advance_if_the_next_lines_were_dropped_from_the_b
         assert app.lines.cursor == 19
 
 
+@pytest.mark.slow
 async def test_navigation_keys_move_the_tail_list_cursor_and_enter_opens_the_selected_line() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))

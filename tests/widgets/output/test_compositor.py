@@ -14,6 +14,8 @@ from textual.widgets import Static
 
 from ktui.widgets.output.flow_control import FlowControlledApp
 
+pytestmark = pytest.mark.slow
+
 
 def random_box(dice: random.Random, text: str) -> Static:
     box = Static(text * 200)

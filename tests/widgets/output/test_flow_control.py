@@ -24,6 +24,7 @@ def counting(notes: Path, *, acknowledges: bool = True) -> Terminal:
     )
 
 
+@pytest.mark.slow
 def test_outdated_screen_updates_are_skipped_when_a_stalled_terminal_recovers(tmp_path: Path) -> None:
     notes = tmp_path / "notes"
     with counting(notes) as terminal:
@@ -49,6 +50,7 @@ def test_terminal_that_sends_no_acknowledgements_still_receives_screen_updates(t
         terminal.wait_for(f"{LAST} {LAST}", 60)
 
 
+@pytest.mark.slow
 def test_exiting_on_a_slow_terminal_leaves_no_stray_escape_sequences_in_the_shells_input(
     tmp_path: Path,
 ) -> None:

@@ -17,6 +17,8 @@ from ktui.widgets.forms.push_button import PushButton
 from ktui.widgets.output.ordered_keys import OrderedKeysApp
 from tests.support.patience import PATIENCE_S
 
+pytestmark = pytest.mark.slow
+
 SLOW_S = 2.5
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 
+import pytest
 from rich.color import ColorSystem
 from rich.console import Console
 from rich.segment import Segment
@@ -61,6 +62,7 @@ def visible_cells(terminal: Emulator) -> list[tuple[str, ...]]:
     return [terminal.seen(row, column) for row in range(SIZE.height) for column in range(SIZE.width)]
 
 
+@pytest.mark.slow
 def test_applying_screen_diffs_gives_the_same_screen_as_unmodified_textual_output() -> None:
     dice = random.Random(20)
     console = Console(color_system="truecolor", force_terminal=True)

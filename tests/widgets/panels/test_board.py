@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from textual.app import App, ComposeResult
 from textual.geometry import Region
 
@@ -48,6 +49,7 @@ async def test_dashboard_panels_are_drawn_side_by_side() -> None:
         ]
 
 
+@pytest.mark.slow
 async def test_arrow_keys_move_to_the_nearest_dashboard_row_and_enter_opens_it() -> None:
     app = Shown()
     async with app.run_test(size=(40, 6)) as pilot:

@@ -5,6 +5,7 @@ import pytest
 from ktui.widgets.samples.gallery import Gallery
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["ansi-dark"])
 @pytest.mark.parametrize("theme", ["textual-light", "ansi-dark"])
 async def test_widget_gallery_opens_its_pages_and_dialogs_in_a_light_and_a_dark_theme(theme: str) -> None:

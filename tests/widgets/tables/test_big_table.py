@@ -48,6 +48,7 @@ async def test_table_right_aligns_numeric_values_under_their_column_heading() ->
         )
 
 
+@pytest.mark.slow
 async def test_table_sort_arrow_appears_in_the_sorted_column() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -71,6 +72,7 @@ async def test_table_redraws_nothing_when_updated_with_identical_rows() -> None:
         assert again.row_calls == BODY
 
 
+@pytest.mark.slow
 async def test_table_redraws_only_the_lines_that_changed() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -91,6 +93,7 @@ async def test_table_redraws_nothing_for_a_change_in_the_truncated_part_of_a_cel
         assert app.table.rendered == []
 
 
+@pytest.mark.slow
 async def test_table_of_a_million_rows_redraws_one_line_if_one_visible_row_changes() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -105,6 +108,7 @@ async def test_table_of_a_million_rows_redraws_one_line_if_one_visible_row_chang
         assert swapped.row_calls == BODY
 
 
+@pytest.mark.slow
 async def test_moving_the_table_cursor_down_redraws_two_lines() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -113,6 +117,7 @@ async def test_moving_the_table_cursor_down_redraws_two_lines() -> None:
         assert sorted(table.rendered) == [1, 2]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "index"),
     [
@@ -173,6 +178,7 @@ async def test_table_cursor_stays_on_its_row_when_the_order_changes() -> None:
         assert table.cursor_index in table.visible_rows
 
 
+@pytest.mark.slow
 async def test_row_inserted_above_the_table_viewport_does_not_shift_the_visible_rows() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -186,6 +192,7 @@ async def test_row_inserted_above_the_table_viewport_does_not_shift_the_visible_
         assert table.cursor_key == "e0"
 
 
+@pytest.mark.slow
 async def test_table_update_keeps_the_scroll_position_even_if_the_cursor_is_off_screen() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -209,6 +216,7 @@ async def test_table_scrolled_to_the_top_shows_newly_inserted_first_rows() -> No
         assert table.cursor_key == "a0"
 
 
+@pytest.mark.slow
 async def test_follow_top_option_keeps_the_cursor_on_the_first_row_until_the_user_moves_it() -> None:
     app = TableApp(CountingTable(COLUMNS, follow_top=True))
     async with app.run_test(size=SIZE) as pilot:
@@ -233,6 +241,7 @@ async def test_table_cursor_moves_to_the_nearest_row_when_its_row_is_removed() -
         assert shown_rows(table) == LETTERS[:3]
 
 
+@pytest.mark.slow
 async def test_table_scrolled_to_the_end_shows_the_last_remaining_rows_after_most_are_removed() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -243,6 +252,7 @@ async def test_table_scrolled_to_the_end_shows_the_last_remaining_rows_after_mos
         assert shown_rows(table) == [f"topic-{index}" for index in range(100 - BODY, 100)]
 
 
+@pytest.mark.slow
 async def test_table_remembers_the_selected_row_while_it_is_temporarily_empty() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -257,6 +267,7 @@ async def test_table_remembers_the_selected_row_while_it_is_temporarily_empty() 
         assert table.cursor_key == "c3"
 
 
+@pytest.mark.slow
 async def test_events_emitted_by_a_table_identify_the_affected_row() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -275,6 +286,7 @@ async def test_events_emitted_by_a_table_identify_the_affected_row() -> None:
         assert marked.key == "a1"
 
 
+@pytest.mark.slow
 async def test_table_emits_a_highlighted_event_only_when_the_selected_row_changes() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -285,6 +297,7 @@ async def test_table_emits_a_highlighted_event_only_when_the_selected_row_change
         assert [event.key for event in app.heard if isinstance(event, BigTable.Highlighted)] == ["a0", None]
 
 
+@pytest.mark.slow
 async def test_mouse_click_selects_a_table_row_and_the_wheel_scrolls() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -324,6 +337,7 @@ async def test_table_row_with_a_single_style_renders_as_one_rich_segment() -> No
         await pilot.pause()
 
 
+@pytest.mark.slow
 async def test_narrow_table_drops_columns_by_priority_and_never_scrolls_sideways() -> None:
     columns = [*COLUMNS, ColumnSpec("extra", "EXTRA", 30, rank=1)]
     app = TableApp(CountingTable(columns))
@@ -337,6 +351,7 @@ async def test_narrow_table_drops_columns_by_priority_and_never_scrolls_sideways
         assert shown_rows(table) == LETTERS[:19]
 
 
+@pytest.mark.slow
 async def test_table_cursor_stays_visible_when_the_terminal_shrinks() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -348,6 +363,7 @@ async def test_table_cursor_stays_visible_when_the_terminal_shrinks() -> None:
         assert shown_rows(table)[-1] == LETTERS[40]
 
 
+@pytest.mark.slow
 async def test_selected_row_is_still_in_view_after_a_table_was_reordered_while_hidden() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -363,6 +379,7 @@ async def test_selected_row_is_still_in_view_after_a_table_was_reordered_while_h
         assert "a5" in shown_rows(table)
 
 
+@pytest.mark.slow
 async def test_table_displays_the_rows_and_cursor_that_were_set_before_it_was_mounted() -> None:
     table = CountingTable(COLUMNS)
     table.show(Names(LETTERS))
@@ -375,6 +392,7 @@ async def test_table_displays_the_rows_and_cursor_that_were_set_before_it_was_mo
         assert LETTERS[70] in shown_rows(table)
 
 
+@pytest.mark.slow
 async def test_table_redraws_in_the_new_colours_after_a_theme_change() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:

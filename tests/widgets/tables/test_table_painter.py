@@ -36,6 +36,7 @@ def random_cell(dice: random.Random) -> Cell:
     return runs[0] if len(runs) == 1 else runs
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 async def test_cached_rows_equal_fresh_ones_as_data_columns_and_themes_change(seed: int) -> None:
     dice = random.Random(seed)
@@ -70,6 +71,7 @@ async def test_cached_rows_equal_fresh_ones_as_data_columns_and_themes_change(se
                 assert painter.row(row, width, cursor=cursor) == build_strip(fresh, width)
 
 
+@pytest.mark.slow
 async def test_only_new_cells_are_fitted_and_the_cache_stays_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     app = TableApp()
     names = LETTERS[:10]

@@ -17,6 +17,7 @@ def test_truncation_keeps_the_distinguishing_part_of_similar_names() -> None:
     assert [*cut_distinct(names, 16).values()] == ["payments…eu…v2", "payments…us…v2", "orders…events.v3"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [4, 8, 16, 30])
 def test_truncated_names_never_look_identical(width: int) -> None:
     generator = random.Random(width)

@@ -30,6 +30,7 @@ def labels_of(names: list[str], width: int) -> tuple[str, dict[str, str]]:
     return prefix, {name: labels.label(name, width, prefix) for name in names}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
 def test_labels_fit_differ_quote_their_names_and_ignore_the_order(naming: Naming) -> None:
     generator = random.Random(naming.__name__)
@@ -58,6 +59,7 @@ def test_forks_are_the_first_differences_from_every_other_name(naming: Naming) -
         assert index.forks(name) == sorted(set(map(sum, shared)))
 
 
+@pytest.mark.slow
 def test_labels_show_every_word_that_differs_at_the_needed_width() -> None:
     choices = product(("eu", "us"), ("card", "bank"), map(str, range(100, 400)), ("v1", "v2"))
     names = {"prod.payments.{}.settlement.{}.shard.{}.events.{}".format(*words): words for words in choices}

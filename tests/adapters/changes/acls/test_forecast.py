@@ -123,6 +123,7 @@ async def test_hidden_setting_is_inferred_from_the_callers_access(
     assert await harms([own], create(READ)) == expected
 
 
+@pytest.mark.slow
 async def test_super_user_needs_a_used_resource_without_acls_as_evidence_of_an_open_cluster(
     cluster, executor, harms
 ) -> None:

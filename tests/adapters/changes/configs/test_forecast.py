@@ -159,6 +159,7 @@ async def test_harm_to_one_of_several_topics_stops_the_whole_change(cluster, exe
     assert plan.confirmation.expected == "2 topics"
 
 
+@pytest.mark.slow
 async def test_plan_names_the_groups_that_have_not_read_the_lost_records(cluster, executor):
     cluster.groups = {"billing": {("orders", 0): 13}, "audit": {("orders", 0): 20}}
     plan = await executor.plan(AlterConfig(ORDERS, {"retention.ms": days(3)}))

@@ -583,6 +583,7 @@ def as_lists(records: Records) -> dict[str, list[list[int]]]:
     return {name: list(map(list, logs)) for name, logs in records.items() if logs is not None}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("row", ROWS)
 def test_change_leaves_exactly_these_records(
     row: Row, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -16,6 +16,8 @@ from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.simulated.segments import SegmentCluster
 from tests.support.virtual_time import run_virtual
 
+pytestmark = pytest.mark.slow
+
 
 class SizedCluster(SegmentCluster):
     """Brokers that report the size of the segments of `audit`."""

@@ -18,6 +18,8 @@ from tests.adapters.changes.scenarios import DLQ
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clusters.simulated.partition import NOW_MS
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["stage"]
 both_modes = pytest.mark.parametrize("plain", [False, True], ids=["transactions", "no transactions"])
 

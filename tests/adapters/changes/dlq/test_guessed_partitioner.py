@@ -15,6 +15,8 @@ from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.partition import NOW_MS
 
+pytestmark = pytest.mark.slow
+
 MISPLACED = next(key for key in KEYS if crc32(key) % 3 != java(key) % 3)
 
 

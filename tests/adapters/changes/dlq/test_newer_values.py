@@ -14,6 +14,8 @@ from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.partition import NOW_MS, StoredBatch
 
+pytestmark = pytest.mark.slow
+
 PHRASE = "dlq and replace newer values"
 
 

@@ -57,6 +57,7 @@ def team(tmp_path: Path) -> Team:
     return team
 
 
+@pytest.mark.slow
 async def test_second_user_duplicates_records_only_with_the_phrase(team: Team) -> None:
     await team.send("ann", first=1)
     (harm,) = (await team.plan("bob")).harms
@@ -68,12 +69,14 @@ async def test_second_user_duplicates_records_only_with_the_phrase(team: Team) -
     assert team.sent() == [b"a", b"a", b"b"]
 
 
+@pytest.mark.slow
 async def test_user_with_a_journal_is_stopped_too_even_after_a_later_run_of_their_own(team: Team) -> None:
     await team.send("ann", first=1)
     await team.send("bob", only=(0, 1))
     assert len((await team.plan("bob")).harms) == 1
 
 
+@pytest.mark.slow
 async def test_only_user_resumes_without_a_search_unless_the_journal_is_gone(team: Team) -> None:
     team.fail(b"c")
     for _ in range(3):
@@ -83,6 +86,7 @@ async def test_only_user_resumes_without_a_search_unless_the_journal_is_gone(tea
     assert len((await team.plan("ann")).harms) == 1
 
 
+@pytest.mark.slow
 async def test_own_record_is_not_taken_for_another_dead_letter_with_the_same_content(team: Team) -> None:
     team.fail(b"a")
     await team.send("ann", first=2)
@@ -91,12 +95,14 @@ async def test_own_record_is_not_taken_for_another_dead_letter_with_the_same_con
     assert team.sent() == [b"a", b"b", b"a"]
 
 
+@pytest.mark.slow
 async def test_resending_one_record_needs_no_phrase(team: Team) -> None:
     await team.send("ann")
     await team.send("bob", only=(0, 0), resends=True)
     assert team.sent() == [b"a", b"b", b"a"]
 
 
+@pytest.mark.slow
 async def test_later_dead_letter_with_the_same_content_is_no_duplicate(team: Team) -> None:
     await team.send("ann", first=1)
     team.dlq.log_start = 1
@@ -104,12 +110,14 @@ async def test_later_dead_letter_with_the_same_content_is_no_duplicate(team: Tea
     assert not (await team.plan("bob")).harms
 
 
+@pytest.mark.slow
 async def test_first_run_does_not_read_the_target_or_look_for_a_coordinator(team: Team) -> None:
     team.orders.append([(b"key", b"a")], timestamp=team.now_ms)
     assert not (await team.plan("ann")).harms
     assert (team.cluster.lookups, team.cluster.count(ApiKey.FIND_COORDINATOR)) == ([], 0)
 
 
+@pytest.mark.slow
 async def test_records_are_found_many_blocks_before_the_last_run(team: Team, monkeypatch) -> None:
     monkeypatch.setattr(other_runs, "_BLOCK_OFFSETS", 3)
     await team.send("ann")
@@ -120,6 +128,7 @@ async def test_records_are_found_many_blocks_before_the_last_run(team: Team, mon
     assert "2 dead letters" in harm.message
 
 
+@pytest.mark.slow
 async def test_unreadable_target_gets_a_warning(team: Team) -> None:
     await team.send("ann")
     team.cluster.denied.add("orders")
@@ -128,6 +137,7 @@ async def test_unreadable_target_gets_a_warning(team: Team) -> None:
     assert any("will be duplicated" in warning for warning in plan.warnings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("content", [b"", b"\0\xff", b"[1]", b'{"epoch": 0}'])
 async def test_damaged_producer_file_does_not_stop_the_only_user(team: Team, content: bytes) -> None:
     await team.send("ann", first=1)
@@ -136,6 +146,7 @@ async def test_damaged_producer_file_does_not_stop_the_only_user(team: Team, con
     assert team.sent() == [b"a", b"b"]
 
 
+@pytest.mark.slow
 async def test_partition_is_read_from_its_start_if_a_lookup_by_time_is_inconclusive(
     team: Team, monkeypatch
 ) -> None:

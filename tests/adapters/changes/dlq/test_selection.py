@@ -85,6 +85,7 @@ def sent_partitions(stage: Stage) -> dict[bytes, int]:
 # The target topic
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "inherited", [spring("orders", prefix="kafka_"), spring("orders"), spring("orders")[4:5]]
 )
@@ -99,6 +100,7 @@ def test_dlq_send_back_requires_an_explicit_target_if_the_headers_name_several_s
     assert (stage.seen, len(stage.cluster.read("payments"))) == ([b"the order"], 1)
 
 
+@pytest.mark.slow
 def test_dlq_send_back_resolves_an_ambiguous_source_topic_by_finding_the_original_record(
     stage: Stage,
 ) -> None:
@@ -108,6 +110,7 @@ def test_dlq_send_back_resolves_an_ambiguous_source_topic_by_finding_the_origina
     assert stage.seen == [b"v", b"v"]
 
 
+@pytest.mark.slow
 def test_dlq_send_back_ignores_partition_headers_that_refer_to_another_topic(
     stage: Stage,
 ) -> None:
@@ -128,6 +131,7 @@ def test_dlq_send_back_is_refused_if_it_would_expose_fields_masked_in_any_source
         stage.plan(to=to)
 
 
+@pytest.mark.slow
 def test_dlq_send_back_is_refused_if_the_spring_headers_point_to_an_unrelated_record(
     stage: Stage,
 ) -> None:
@@ -141,6 +145,7 @@ def test_dlq_send_back_is_refused_if_the_spring_headers_point_to_an_unrelated_re
     assert stage.plan().request.startswith("Produce 2 ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_"])
 def test_dead_letter_that_passed_through_retry_topics_is_sent_back_to_the_main_topic(
     stage: Stage, prefix: str
@@ -162,6 +167,7 @@ def test_dlq_send_back_does_not_mistake_a_similarly_named_topic_for_a_retry_topi
         stage.plan()
 
 
+@pytest.mark.slow
 def test_masked_dead_letter_is_sent_to_an_unmasked_topic_only_if_the_original_record_is_there(
     stage: Stage,
 ) -> None:
@@ -186,6 +192,7 @@ def test_dlq_send_back_is_refused_if_copying_the_original_record_would_expose_ma
         stage.plan(to=to)
 
 
+@pytest.mark.slow
 def test_dlq_send_back_to_the_schema_registry_topic_requires_an_explicit_target(
     stage: Stage,
 ) -> None:
@@ -196,6 +203,7 @@ def test_dlq_send_back_to_the_schema_registry_topic_requires_an_explicit_target(
     assert stage.send(to="_schemas").is_done
 
 
+@pytest.mark.slow
 def test_dlq_send_back_still_writes_to_other_topics_if_describe_is_denied_on_one_topic(
     stage: Stage,
 ) -> None:
@@ -215,6 +223,7 @@ def test_dlq_send_back_still_writes_to_other_topics_if_describe_is_denied_on_one
     assert stage.seen == ALL
 
 
+@pytest.mark.slow
 def test_dlq_send_back_still_writes_to_other_topics_if_write_is_denied_on_one_topic(
     stage: Stage,
 ) -> None:
@@ -227,6 +236,7 @@ def test_dlq_send_back_still_writes_to_other_topics_if_write_is_denied_on_one_to
     assert stage.seen == ALL
 
 
+@pytest.mark.slow
 def test_dlq_send_back_plan_stays_short_if_a_header_holds_a_huge_topic_name(stage: Stage) -> None:
     fail(stage, 1)
     stage.cluster.append((DLQ, 0), b"k", b"v", spring("x" * 40_000))
@@ -246,6 +256,7 @@ def test_dlq_send_back_refuses_to_copy_an_original_record_that_is_newer_than_its
         stage.plan()
 
 
+@pytest.mark.slow
 def test_plan_and_audit_log_name_the_topic_that_dead_letter_payloads_are_copied_from(stage: Stage) -> None:
     stage.cluster.append(("payments", 0), b"k", b"confidential")
     stage.cluster.append((DLQ, 0), None, None, pointer("payments"))
@@ -264,6 +275,7 @@ def test_dlq_send_back_is_refused_if_a_record_has_no_payload_and_several_source_
         stage.plan(to="orders")
 
 
+@pytest.mark.slow
 def test_dlq_send_back_plan_counts_the_dead_letters_that_differ_from_their_original_records(
     stage: Stage,
 ) -> None:
@@ -280,6 +292,7 @@ def test_dlq_send_back_plan_counts_the_dead_letters_that_differ_from_their_origi
     assert stage.cluster.read("orders")[-1].value == b'"eyJpZCI6N30="'
 
 
+@pytest.mark.slow
 def test_dlq_send_back_plan_counts_the_dead_letters_whose_original_records_are_unreadable(
     stage: Stage,
 ) -> None:
@@ -301,6 +314,7 @@ def test_dlq_send_back_can_restore_the_original_timestamp_from_a_spring_header(
     assert [record.timestamp for record in stage.cluster.read("orders")] == [earlier]
 
 
+@pytest.mark.slow
 def test_dlq_send_back_copies_the_original_records_timestamp_if_there_is_no_timestamp_header(
     stage: Stage,
 ) -> None:
@@ -314,6 +328,7 @@ def test_dlq_send_back_copies_the_original_records_timestamp_if_there_is_no_time
 # The partition
 
 
+@pytest.mark.slow
 def test_dead_letters_return_to_their_original_partitions_if_no_partitions_were_added(stage: Stage) -> None:
     fill(stage, 12, KEYS, lambda key: java(key) % 12)
     expected = {key: crc32(key) % 12 for key in (b"import-%d" % number for number in range(30))}
@@ -324,6 +339,7 @@ def test_dead_letters_return_to_their_original_partitions_if_no_partitions_were_
     assert sent_partitions(stage) == expected
 
 
+@pytest.mark.slow
 def test_dead_letters_are_repartitioned_by_key_if_the_target_topic_has_gained_partitions(
     stage: Stage,
 ) -> None:
@@ -335,6 +351,7 @@ def test_dead_letters_are_repartitioned_by_key_if_the_target_topic_has_gained_pa
     assert sent_partitions(stage) == {key: crc32(key) % 12 for key in KEYS}
 
 
+@pytest.mark.slow
 def test_dlq_send_back_guesses_the_crc32_partitioner_from_a_few_keys_in_the_target_topic(
     stage: Stage,
 ) -> None:
@@ -347,6 +364,7 @@ def test_dlq_send_back_guesses_the_crc32_partitioner_from_a_few_keys_in_the_targ
     assert sent_partitions(stage) == {key: crc32(key) % 3 for key in keys}
 
 
+@pytest.mark.slow
 def test_dlq_send_back_skips_keys_absent_from_the_target_topic_if_the_partitioner_is_unknown(
     stage: Stage,
 ) -> None:
@@ -360,6 +378,7 @@ def test_dlq_send_back_skips_keys_absent_from_the_target_topic_if_the_partitione
     assert sent_partitions(stage) == {KEYS[7]: 7, b"new": crc32(b"new") % 12}
 
 
+@pytest.mark.slow
 def test_resumed_dlq_send_back_keeps_the_partitioner_of_the_records_already_sent(stage: Stage) -> None:
     stage.cluster.put("orders", ((1,),) * 3)
     for key in KEYS:
@@ -372,6 +391,7 @@ def test_resumed_dlq_send_back_keeps_the_partitioner_of_the_records_already_sent
 # What was sent before
 
 
+@pytest.mark.slow
 def test_resend_option_is_required_for_dead_letters_already_sent_to_another_topic(
     stage: Stage,
 ) -> None:
@@ -389,6 +409,7 @@ def test_resend_option_is_required_for_dead_letters_already_sent_to_another_topi
         stage.plan(resends=True)
 
 
+@pytest.mark.slow
 def test_resend_option_sends_a_selected_dead_letter_to_the_same_topic_again(stage: Stage) -> None:
     fail(stage, 2)
     stage.send()
@@ -399,6 +420,7 @@ def test_resend_option_sends_a_selected_dead_letter_to_the_same_topic_again(stag
     assert stage.seen == [b"v0", b"v1", b"v1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("without_transactions", [False, True])
 @pytest.mark.parametrize("loss", ["recreated", "one partition", "journal without receipts"])
 def test_dead_letters_that_the_target_lost_are_reported_and_resent_exactly_once(
@@ -431,6 +453,7 @@ def test_dead_letters_that_the_target_lost_are_reported_and_resent_exactly_once(
         stage.plan(resends=True)
 
 
+@pytest.mark.slow
 def test_unavailable_partition_or_open_transaction_in_the_target_is_not_a_loss(stage: Stage) -> None:
     for number in range(6):
         add_dead_letter(stage.cluster, number)
@@ -442,6 +465,7 @@ def test_unavailable_partition_or_open_transaction_in_the_target_is_not_a_loss(s
             stage.plan(resends=True)
 
 
+@pytest.mark.slow
 def test_dlq_send_back_skips_records_marked_as_sent_in_a_version_1_journal(stage: Stage) -> None:
     fail(stage, 6)
     cluster = stage.cluster
@@ -462,6 +486,7 @@ def test_dlq_send_back_skips_records_marked_as_sent_in_a_version_1_journal(stage
 # Causes
 
 
+@pytest.mark.slow
 def test_dlq_send_back_can_filter_by_either_the_root_cause_or_the_outer_exception(stage: Stage) -> None:
     for number, root in enumerate(("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid: negative")):
         headers = dict(connect_headers("orders", 0, number, "X", "no customer c42"))

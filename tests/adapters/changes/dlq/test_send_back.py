@@ -39,6 +39,7 @@ from tests.tui.builders import topic
 __all__ = ["stage"]
 
 
+@pytest.mark.slow
 def test_repeated_dlq_send_back_skips_dead_letters_that_were_already_sent(stage: Stage) -> None:
     assert stage.send(first=1).message == f"Sent 1 dead letter from {DLQ} back to orders."
     assert stage.seen == ALL[:1]
@@ -62,6 +63,7 @@ def test_dlq_send_back_plan_warns_if_consumer_groups_of_the_target_could_not_be_
     assert ("audit" in warnings) == bool(readable)
 
 
+@pytest.mark.slow
 def test_dlq_send_back_skips_dead_letters_that_arrive_after_planning(stage: Stage) -> None:
     plan = stage.plan()
     add_dead_letter(stage.cluster, 6)
@@ -69,6 +71,7 @@ def test_dlq_send_back_skips_dead_letters_that_arrive_after_planning(stage: Stag
     assert stage.seen == ALL
 
 
+@pytest.mark.slow
 def test_overlapping_dlq_send_back_plans_send_each_dead_letter_once(stage: Stage) -> None:
     for plan in (stage.plan(first=4), stage.plan()):
         assert stage.apply(plan).is_done
@@ -92,6 +95,7 @@ def test_dlq_send_back_plan_warns_about_a_dead_letter_that_exceeds_max_message_b
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("masked", ["orders", DLQ])
 def test_dlq_send_back_refuses_a_target_topic_where_masked_fields_would_be_visible(
     stage: Stage, masked: str
@@ -122,6 +126,7 @@ OF_KARAFKA = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("key", "value", "headers"),
     [
@@ -150,6 +155,7 @@ def test_dlq_send_back_sends_the_original_record_if_the_dead_letter_lacks_its_ke
     )
 
 
+@pytest.mark.slow
 def test_dlq_send_back_plan_warns_if_the_original_headers_cannot_be_recovered(stage: Stage) -> None:
     stage.cluster.append((DLQ, 0), b"key", b"value", streams_headers("orders", 1, 0, "X", "no"))
     assert "1 dead letter will be sent without the application's headers" in " ".join(stage.plan().warnings)
@@ -157,6 +163,7 @@ def test_dlq_send_back_plan_warns_if_the_original_headers_cannot_be_recovered(st
     assert "headers" not in " ".join(stage.plan().warnings)
 
 
+@pytest.mark.slow
 def test_dead_letter_without_a_payload_is_not_sent_if_the_original_is_deleted_after_planning(
     stage: Stage,
 ) -> None:
@@ -167,6 +174,7 @@ def test_dead_letter_without_a_payload_is_not_sent_if_the_original_is_deleted_af
     assert stage.apply(plan).message.endswith("The rest could not be sent.")
 
 
+@pytest.mark.slow
 def test_dlq_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) -> None:
     cluster = stage.cluster
     cluster.put(DLQ, ((1,), (2,)), leaderless=(1,))
@@ -177,6 +185,7 @@ def test_dlq_send_back_is_incomplete_if_a_partition_is_unreadable(stage: Stage) 
     assert stage.seen == ALL
 
 
+@pytest.mark.slow
 def test_dlq_send_back_respects_the_rate_limit(stage: Stage) -> None:
     times: list[float] = []
     stage.apply(
@@ -186,6 +195,7 @@ def test_dlq_send_back_respects_the_rate_limit(stage: Stage) -> None:
     assert [round(at - times[0], 1) for at in times] == [0, 0.5, 1, 1.5, 2, 2.5]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_effect", [True, False])
 def test_dlq_send_back_resumes_without_gaps_or_duplicates_after_a_lost_commit_response(
     stage: Stage, *, has_effect: bool
@@ -196,6 +206,7 @@ def test_dlq_send_back_resumes_without_gaps_or_duplicates_after_a_lost_commit_re
     assert stage.seen == ALL
 
 
+@pytest.mark.slow
 def test_resumed_dlq_send_back_warns_of_duplicates_if_the_last_commit_cannot_be_verified(
     stage: Stage,
 ) -> None:
@@ -205,6 +216,7 @@ def test_resumed_dlq_send_back_warns_of_duplicates_if_the_last_commit_cannot_be_
     assert stage.send().message.startswith("Sent 6 dead letters")
 
 
+@pytest.mark.slow
 def test_resuming_a_non_transactional_dlq_send_back_duplicates_only_the_interrupted_batch(
     stage: Stage,
 ) -> None:
@@ -225,6 +237,7 @@ def test_dlq_send_back_plan_warns_of_duplicates_if_read_on_the_target_topic_is_d
     assert "the last batch cannot be checked and may be duplicated." in " ".join(plan.warnings)
 
 
+@pytest.mark.slow
 def test_dlq_send_back_aborts_a_rejected_batch_and_resends_it_on_the_next_run(stage: Stage) -> None:
     def refuse(progress: ChangeProgress) -> None:
         if progress.message == "Sent back 2 of 6.":
@@ -262,6 +275,7 @@ def test_interrupted_dlq_send_back_finishes_the_in_flight_batch(stage: Stage) ->
     assert "Interrupted. Sent 2 dead letters" in (stage.folder / "audit").read_text()
 
 
+@pytest.mark.slow
 def test_dead_letters_with_the_same_error_are_skipped_if_the_first_resent_record_fails_again(
     stage: Stage,
 ) -> None:
@@ -284,6 +298,7 @@ def test_dlq_send_back_plan_fails_if_an_open_transaction_holds_back_all_dead_let
         stage.plan()
 
 
+@pytest.mark.slow
 def test_dlq_send_back_is_incomplete_if_an_open_transaction_holds_back_some_dead_letters(
     stage: Stage,
 ) -> None:
@@ -293,6 +308,7 @@ def test_dlq_send_back_is_incomplete_if_an_open_transaction_holds_back_some_dead
     assert "an open transaction holds back 2 offsets" in outcome.message
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lasts_s", "reason"),
     [(600, "Cannot tell if the first record failed again: an open transaction"), (6, "failed again, so")],
@@ -312,6 +328,7 @@ def test_dlq_send_back_stops_after_one_record_if_an_open_transaction_blocks_the_
     assert reason in outcome.message
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("returns_to", "reason"),
     [
@@ -337,6 +354,7 @@ def test_dlq_send_back_stops_after_one_record_if_a_dlq_partition_is_unreadable(
     assert reason in outcome.message
 
 
+@pytest.mark.slow
 def test_dlq_send_back_stops_after_one_record_if_a_corrupt_batch_appears_in_the_dlq(stage: Stage) -> None:
     def fail_again(progress: ChangeProgress) -> None:
         if progress.message == "Sent back 1 of 6.":
@@ -351,6 +369,7 @@ def test_dlq_send_back_stops_after_one_record_if_a_corrupt_batch_appears_in_the_
     )
 
 
+@pytest.mark.slow
 def test_unsendable_dead_letters_are_skipped_and_the_dlq_send_back_plan_explains_why(stage: Stage) -> None:
     stage.cluster.disable(ApiKey.DESCRIBE_CONFIGS)
     cluster = stage.cluster
@@ -386,6 +405,7 @@ def test_unsendable_dead_letters_are_skipped_and_the_dlq_send_back_plan_explains
         stage.plan()
 
 
+@pytest.mark.slow
 def test_dlq_send_back_is_refused_if_the_headers_name_a_protected_or_internal_topic(stage: Stage) -> None:
     stage.target = ConnectionConfig(protected_topics=("orders",))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PROTECTED]
@@ -395,6 +415,7 @@ def test_dlq_send_back_is_refused_if_the_headers_name_a_protected_or_internal_to
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.INTERNAL]
 
 
+@pytest.mark.slow
 def test_dlq_journal_tolerates_a_half_written_last_line_but_not_a_corrupt_first_line(stage: Stage) -> None:
     stage.send(first=2)
     stage.journal.write_text(stage.journal.read_text() + '{"letters":[[0,')
@@ -405,6 +426,7 @@ def test_dlq_journal_tolerates_a_half_written_last_line_but_not_a_corrupt_first_
         stage.plan()
 
 
+@pytest.mark.slow
 def test_dlq_send_back_is_refused_while_another_process_sends_from_the_same_dlq(stage: Stage) -> None:
     stage.send(first=1)
     with (
@@ -445,6 +467,7 @@ def test_planning_a_dlq_send_back_does_not_bump_the_producer_epoch(stage: Stage)
     assert stage.cluster.transactions == {}
 
 
+@pytest.mark.slow
 def test_dlq_send_back_succeeds_on_a_server_without_transaction_support(stage: Stage) -> None:
     stage.cluster.disable(ApiKey.END_TXN)
     stage.send()

@@ -47,6 +47,7 @@ def test_dlq_send_back_rehashes_keys_with_the_detected_partitioner_after_partiti
     assert partitions(grown, lambda key: hashed(key) % 3) == [hashed(key) % 8 for key in KEYS]
 
 
+@pytest.mark.slow
 def test_dlq_send_back_keeps_the_original_partition_if_the_topic_uses_custom_partitioning() -> None:
     for seed in range(30):
         chance = random.Random(seed)
@@ -68,6 +69,7 @@ def test_dlq_send_back_keeps_the_original_partition_if_producers_use_different_p
     assert partitions(mixed, lambda key: crc32(key) % 12) == [crc32(key) % 12 for key in KEYS]
 
 
+@pytest.mark.slow
 def test_single_dead_letter_returns_to_its_original_partition_regardless_of_its_key() -> None:
     steady = target(12, lambda key: java(key) % 12)
     for came_from in range(12):

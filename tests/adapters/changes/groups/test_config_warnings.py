@@ -39,6 +39,7 @@ async def test_an_unknown_group_config_is_refused(cluster: SimulatedCluster, ope
         await operator_of().plan(AlterConfig(ConfigOwner.group("billing"), {"retention.ms": "1"}))
 
 
+@pytest.mark.slow
 async def test_group_config_change_reports_that_kafka_4_0_is_required_if_the_cluster_is_older(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:

@@ -111,6 +111,7 @@ async def test_reset_is_a_harm_only_while_regular_commits_continue(
     assert [harm.kind for harm in harms] == [HarmKind.CONFLICT_WITH_CONSUMER] * is_harm
 
 
+@pytest.mark.slow
 async def test_loop_of_own_resets_is_not_taken_for_a_consumer(executor, committed, paths):
     for _ in range(3):
         await executor.apply(await executor.plan(ResetOffsets("job", ResetTarget.SHIFT, 1)), typed="yes")
@@ -122,6 +123,7 @@ async def test_loop_of_own_resets_is_not_taken_for_a_consumer(executor, committe
     assert (await executor.plan(EARLIEST)).harms
 
 
+@pytest.mark.slow
 async def test_commits_that_become_regular_during_the_review_stop_the_reset(executor, committed):
     committed((1,))
     plan = await executor.plan(EARLIEST)
@@ -150,6 +152,7 @@ def offsets(cluster: SimulatedCluster) -> list[int]:
     return [cluster.groups[group][ORDERS] for group in ("done", "job", "other")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("confirmed", [(), ("job",), ("done", "other")])
 async def test_command_resets_no_group_until_every_harm_is_confirmed(cluster, reset_all, confirmed):
     with pytest.raises(GuardError, match=r"done\sjob\sother\s.*--confirm\sjob\s--confirm\sother"):
@@ -159,6 +162,7 @@ async def test_command_resets_no_group_until_every_harm_is_confirmed(cluster, re
     assert offsets(cluster) == [100, 100, 100]
 
 
+@pytest.mark.slow
 async def test_command_prompts_for_every_harm_before_the_first_reset(cluster, reset_all, monkeypatch):
     for module in (changing, run_change):
         monkeypatch.setattr(module, "is_interactive", lambda: True)

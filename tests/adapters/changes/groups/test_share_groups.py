@@ -40,6 +40,7 @@ async def moves_of(operator_of: Make, change: ResetOffsets) -> list[tuple[int | 
     return [(move.before, move.after) for move in planned.moves]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cluster")
 async def test_offset_reset_treats_a_share_group_without_lag_as_being_at_the_log_end(
     operator_of: Make,
@@ -48,6 +49,7 @@ async def test_offset_reset_treats_a_share_group_without_lag_as_being_at_the_log
     assert await moves_of(operator_of, ResetOffsets("billing", ResetTarget.SHIFT, -2)) == [(10, 8), (4, 2)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "offsets"),
     [
@@ -77,6 +79,7 @@ async def test_plan_to_delete_share_group_offsets_includes_the_current_offsets(o
     assert planned.offsets == ((*FIRST, 10), (*SECOND, 4))
 
 
+@pytest.mark.slow
 async def test_share_group_reset_plan_warns_about_records_that_were_already_acknowledged(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -115,6 +118,7 @@ async def test_share_group_reset_fails_if_a_member_joins_just_before_the_request
         await operator.apply(await operator.plan(TO_EARLIEST), typed="yes")
 
 
+@pytest.mark.slow
 async def test_share_group_reset_is_verified_by_rereading_the_offsets_after_a_lost_response(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:

@@ -26,6 +26,7 @@ def cluster(stage: Stage) -> SimulatedCluster:
     return with_transactions(stage.cluster)
 
 
+@pytest.mark.slow
 async def test_audit_log_identifies_the_marker(stage: Stage) -> None:
     await stage.do(ABORT)
     assert stage.audited == {
@@ -71,6 +72,7 @@ async def test_wrong_offset_is_refused_with_the_oldest_open_transactions(stage: 
         await stage.plan(ABORT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [ErrorCode.PRODUCER_FENCED, ErrorCode.CLUSTER_AUTHORIZATION_FAILED])
 async def test_rejected_marker_is_blamed_on_the_epoch_only_if_it_was_fenced(
     stage: Stage, cluster, code
@@ -79,6 +81,7 @@ async def test_rejected_marker_is_blamed_on_the_epoch_only_if_it_was_fenced(
     assert ("newer epoch" in await stage.refused(ABORT)) == (code == ErrorCode.PRODUCER_FENCED)
 
 
+@pytest.mark.slow
 async def test_outcome_says_if_other_transactions_cannot_be_checked(stage: Stage, cluster) -> None:
     cluster.reject(ApiKey.LIST_OFFSETS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     assert (await stage.do(ABORT)).notes[0].startswith("Cannot check")

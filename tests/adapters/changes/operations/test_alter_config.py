@@ -49,6 +49,7 @@ async def test_plan_has_no_warning_for_longer_retention_or_for_disabling_unclean
     assert (await operator_of().plan(AlterConfig(owner, {key: value}))).warnings == ()
 
 
+@pytest.mark.slow
 async def test_cluster_wide_config_plan_does_not_mistake_a_broker_override_for_the_current_value(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -114,6 +115,7 @@ async def test_config_change_succeeds_even_if_the_broker_normalizes_the_value(
     assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
 
 
+@pytest.mark.slow
 async def test_config_change_outcome_is_unknown_after_a_lost_response_if_the_old_value_was_unreadable(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -134,6 +136,7 @@ async def test_config_change_outcome_is_unknown_after_a_lost_response_if_the_old
     assert cluster.configs["orders"] == {"retention.ms": "604800000"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("before", "is_known"), [({}, True), ({"sasl.password": "old"}, False)])
 async def test_replacing_an_existing_password_config_has_an_unknown_outcome_after_a_lost_response(
     cluster: SimulatedCluster, operator_of: Make, before: dict[str, str], is_known: bool

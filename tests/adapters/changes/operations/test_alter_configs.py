@@ -39,6 +39,7 @@ def retentions(cluster: SimulatedCluster) -> list[str | None]:
     return [cluster.configs.get(name, {}).get("retention.ms") for name in NAMES]
 
 
+@pytest.mark.slow
 async def test_bulk_config_change_updates_all_topics_in_one_request(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -65,6 +66,7 @@ async def test_bulk_config_change_updates_all_topics_in_one_request(
     assert retentions(cluster) == ["86400000"] * 3
 
 
+@pytest.mark.slow
 async def test_bulk_config_change_is_incomplete_if_alter_configs_is_denied_on_one_topic(
     operator_of: Make, cluster: SimulatedCluster
 ) -> None:
@@ -79,6 +81,7 @@ async def test_bulk_config_change_is_incomplete_if_alter_configs_is_denied_on_on
     assert retentions(cluster) == ["86400000", "1000", "86400000"]
 
 
+@pytest.mark.slow
 async def test_bulk_config_change_fails_if_alter_configs_is_denied_on_every_topic(
     operator_of: Make, cluster: SimulatedCluster
 ) -> None:
@@ -91,6 +94,7 @@ async def test_bulk_config_change_fails_if_alter_configs_is_denied_on_every_topi
         await operator_of().apply(plan, typed="yes")
 
 
+@pytest.mark.slow
 async def test_bulk_config_change_reports_how_many_topics_changed_after_a_lost_response(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -107,6 +111,7 @@ async def test_bulk_config_change_reports_how_many_topics_changed_after_a_lost_r
     assert (outcome.is_done, len(outcome.notes)) == (True, 1)
 
 
+@pytest.mark.slow
 async def test_bulk_config_change_is_reported_as_unconfirmed_if_brokers_still_show_the_old_values(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -187,6 +192,7 @@ def test_bulk_change_needs_the_permission_on_each_topic() -> None:
     assert [each.text for each in needs] == [f"AlterConfigs on topic {name}" for name in NAMES]
 
 
+@pytest.mark.slow
 async def test_hidden_values_can_be_replaced_but_not_restored(operator_of, cluster) -> None:
     cluster.sensitive_configs.add("retention.ms")
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))

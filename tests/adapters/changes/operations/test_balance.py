@@ -29,6 +29,7 @@ from tests.tui.builders import kraft
 MANY = PlacementPlan(tuple(Move((f"topic-{number}", 0), (1,), (2,), 10) for number in range(2_000)), ())
 
 
+@pytest.mark.slow
 async def test_partition_rebalance_skips_protected_topics_and_moves_the_others() -> None:
     cluster = UnevenCluster()
     executor = cluster.executor(ConnectionConfig(protected_topics=("ORD*",)))
@@ -49,6 +50,7 @@ async def test_partition_rebalance_is_refused_if_its_topics_became_protected_aft
     assert (cluster.started, cluster.journal()) == ([], None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("target", "guard"),
     [
@@ -81,6 +83,7 @@ async def test_partition_rebalance_is_refused_if_a_partition_was_reassigned_afte
     assert (cluster.started, cluster.journal()) == ([], None)
 
 
+@pytest.mark.slow
 async def test_partition_rebalance_is_refused_if_another_rebalance_started_after_planning() -> None:
     cluster = UnevenCluster()
     plan, other = [await cluster.executor().plan(BalanceDisks()) for _ in range(2)]
@@ -101,6 +104,7 @@ async def test_rebalance_plan_without_reassignments_cannot_be_applied() -> None:
     assert cluster.audit() == []
 
 
+@pytest.mark.slow
 async def test_rebalance_plan_checks_the_permissions_on_2000_topics_in_one_request(
     cluster: SimulatedCluster, operator_of: Callable[..., Any]
 ) -> None:

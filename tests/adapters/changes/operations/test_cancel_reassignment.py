@@ -33,6 +33,7 @@ def cluster(stage: Stage) -> SimulatedCluster:
     return stage.cluster
 
 
+@pytest.mark.slow
 async def test_plan_covers_only_the_partitions_that_are_moving(stage: Stage, cluster) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((), (1,)), ("orders", 2): ((3,), ())}
     plan = await stage.plan(CancelReassignment({**ALL.partitions, "others": (0,)}))
@@ -135,6 +136,7 @@ async def test_controller_times_out_before_the_client(stage: Stage) -> None:
     assert request.timeout.total_seconds() == pytest.approx(0.6 * ConnectionConfig().timeout_s)
 
 
+@pytest.mark.slow
 async def test_cancellation_is_incomplete_if_reassignments_cannot_be_listed(stage: Stage) -> None:
     silent = Mock(side_effect=NoResponseError("timed out"))
     stage.cluster.on_change = lambda: stage.cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
@@ -142,12 +144,14 @@ async def test_cancellation_is_incomplete_if_reassignments_cannot_be_listed(stag
     assert (outcome.is_done, "cannot be listed" in outcome.message) == (False, True)
 
 
+@pytest.mark.slow
 def test_cancellation_waits_until_the_partition_stops_moving(stage: Stage, cluster, monkeypatch) -> None:
     stage.cluster.takes_effect = False
     stage.cluster.on_change = lambda: asyncio.get_running_loop().call_later(0.01, cluster.moving.clear)
     assert run_virtual(stage.do(FIRST), monkeypatch).is_done
 
 
+@pytest.mark.slow
 async def test_rejection_of_many_partitions_is_a_refusal(stage) -> None:
     stage.cluster.put("orders", ((1, 2),) * 300)
     moving = {("orders", index): ((3,), (1,)) for index in range(300)}

@@ -35,6 +35,7 @@ def operator(operator_of: Callable[..., ChangeExecutor], cluster: SimulatedClust
     return operator_of()
 
 
+@pytest.mark.slow
 async def test_throttle_is_cleared_even_if_the_throttle_rate_is_unknown(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:

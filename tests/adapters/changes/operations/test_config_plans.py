@@ -30,6 +30,7 @@ async def test_validation_changes_nothing(cluster, operator_of, names) -> None:
     assert cluster.configs == {"orders": {}, "others": {}}
 
 
+@pytest.mark.slow
 async def test_override_of_a_down_broker_is_removed_through_the_active_controller(
     cluster, operator_of
 ) -> None:

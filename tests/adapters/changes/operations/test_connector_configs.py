@@ -69,6 +69,7 @@ def apply_change(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> 
     assert "hunter" not in repr(seen) + (audit.read_text() if audit.exists() else "")
 
 
+@pytest.mark.slow
 async def test_connector_edit_does_not_overwrite_secrets_with_their_masked_placeholders(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -95,6 +96,7 @@ async def test_connector_validation_errors_are_listed_per_config_without_secrets
     assert stub.changes == []
 
 
+@pytest.mark.slow
 async def test_secrets_quoted_in_a_worker_error_are_redacted(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
@@ -120,6 +122,7 @@ async def test_connector_edit_is_refused_if_someone_else_changed_the_config_afte
     assert stub.changes == []
 
 
+@pytest.mark.slow
 async def test_connector_edit_has_an_unknown_outcome_if_the_worker_neither_responds_nor_applies_it(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
@@ -131,6 +134,7 @@ async def test_connector_edit_has_an_unknown_outcome_if_the_worker_neither_respo
         await operator.apply(plan, typed=plan.confirmation.expected)
 
 
+@pytest.mark.slow
 async def test_failure_of_a_new_connector_is_reported_even_if_the_creation_response_is_lost(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
@@ -144,6 +148,7 @@ async def test_failure_of_a_new_connector_is_reported_even_if_the_creation_respo
     assert outcome.message == "new was created and failed: no bucket orders (LoginException)"
 
 
+@pytest.mark.slow
 async def test_connector_can_be_created_in_the_stopped_state(stub: StubWorker, apply_change: Make) -> None:
     del stub.connectors["to-s3"]
     kind = partial(CreateConnector, values=NEW, initial_state="STOPPED")
@@ -151,6 +156,7 @@ async def test_connector_can_be_created_in_the_stopped_state(stub: StubWorker, a
     assert stub.sent[-1]["initial_state"] == "STOPPED"
 
 
+@pytest.mark.slow
 async def test_connector_creation_is_refused_if_the_name_is_taken_or_a_value_is_still_masked(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -166,6 +172,7 @@ async def test_connector_creation_is_refused_if_the_name_is_taken_or_a_value_is_
     }
 
 
+@pytest.mark.slow
 async def test_connector_offset_change_succeeds_even_if_the_worker_reorders_the_json_fields(
     stub: StubWorker, operator: ChangeExecutor, tmp_path: Path
 ) -> None:
@@ -187,6 +194,7 @@ async def test_connector_offset_change_succeeds_even_if_the_worker_reorders_the_
         await operator.plan(change)
 
 
+@pytest.mark.slow
 async def test_connector_offset_reset_warns_if_offsets_may_also_be_stored_externally(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:
@@ -203,6 +211,7 @@ async def test_connector_offset_reset_warns_if_offsets_may_also_be_stored_extern
     )
 
 
+@pytest.mark.slow
 async def test_connector_offsets_can_be_changed_only_while_the_connector_is_stopped(
     stub: StubWorker, apply_change: Make
 ) -> None:

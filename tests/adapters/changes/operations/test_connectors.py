@@ -51,6 +51,7 @@ def apply_change(stub: StubWorker, tmp_path: Path) -> Make:
     return change
 
 
+@pytest.mark.slow
 async def test_connector_restart_asks_the_worker_to_restart_only_what_has_failed(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -61,6 +62,7 @@ async def test_connector_restart_asks_the_worker_to_restart_only_what_has_failed
         await apply_change(RestartConnector)
 
 
+@pytest.mark.slow
 async def test_connector_restart_reports_the_error_if_the_connector_fails_again(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -70,6 +72,7 @@ async def test_connector_restart_reports_the_error_if_the_connector_fails_again(
     assert outcome == ChangeOutcome(OutcomeState.INCOMPLETE, text)
 
 
+@pytest.mark.slow
 async def test_connector_tasks_are_restarted_individually_before_kafka_3(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -80,6 +83,7 @@ async def test_connector_tasks_are_restarted_individually_before_kafka_3(
     assert stub.changes[1:] == ["POST /connectors/to-s3/tasks/1/restart"]
 
 
+@pytest.mark.slow
 async def test_connector_restart_has_an_unknown_outcome_if_a_task_restart_returns_http_500(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -89,6 +93,7 @@ async def test_connector_restart_has_an_unknown_outcome_if_a_task_restart_return
         await apply_change(RestartConnector)
 
 
+@pytest.mark.slow
 async def test_resuming_a_paused_connector_succeeds_even_if_it_has_no_tasks(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -113,6 +118,7 @@ async def test_resuming_a_connector_warns_that_failed_tasks_need_a_restart(
     )
 
 
+@pytest.mark.slow
 async def test_connector_can_be_paused_resumed_stopped_and_deleted(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -126,6 +132,7 @@ async def test_connector_can_be_paused_resumed_stopped_and_deleted(
     assert stub.connectors == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [PauseConnector, StopConnector, DeleteConnector])
 async def test_connector_change_is_incomplete_if_the_worker_accepts_it_but_the_state_stays_the_same(
     stub: StubWorker, apply_change: Make, kind: type[ConnectorChange]
@@ -144,6 +151,7 @@ async def test_connector_change_is_refused_if_the_worker_belongs_to_another_kafk
     assert stub.changes == []
 
 
+@pytest.mark.slow
 async def test_pausing_a_connector_fails_with_advice_to_retry_while_the_workers_rebalance(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -152,6 +160,7 @@ async def test_pausing_a_connector_fails_with_advice_to_retry_while_the_workers_
         await apply_change(PauseConnector)
 
 
+@pytest.mark.slow
 async def test_connector_change_has_an_unknown_outcome_if_forwarding_to_the_leader_fails(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -166,6 +175,7 @@ async def test_redirected_connector_change_is_refused(stub, apply_change):
         await apply_change(DeleteConnector)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("message", ["Request timed out", "Error trying to forward REST request"])
 async def test_error_response_of_a_worker_is_not_reported_as_a_lost_connection(stub, apply_change, message):
     stub.refuses["DELETE"] = (500, {"message": message})
@@ -174,6 +184,7 @@ async def test_error_response_of_a_worker_is_not_reported_as_a_lost_connection(s
     assert "connection was lost" not in str(raised.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("status", [408, 502, 503, 504])
 async def test_connector_change_is_read_back_and_not_resent_after_a_gateway_error(stub, apply_change, status):
     stub.refuses["DELETE"] = (status, "<html>")
@@ -183,6 +194,7 @@ async def test_connector_change_is_read_back_and_not_resent_after_a_gateway_erro
     assert stub.received[-1].startswith("GET")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "method"), [(DeleteConnector, "DELETE"), (RestartConnector, "POST"), (ResumeConnector, "PUT")]
 )
@@ -196,6 +208,7 @@ async def test_read_back_backs_off_after_a_gateway_error(stub, apply_change, mon
     assert pauses[:3] + pauses[-2:] == pytest.approx([0.01, 0.015, 0.0225, 0.1, 0.1])
 
 
+@pytest.mark.slow
 async def test_read_back_keeps_its_interval_after_an_accepted_change(stub, apply_change, monkeypatch):
     stub.takes_effect = False
     pauses = record_pauses(monkeypatch, 3)

@@ -43,6 +43,7 @@ async def test_group_deletion_is_refused_if_the_group_committed_on_a_new_topic_a
     assert "billing" in cluster.groups
 
 
+@pytest.mark.slow
 async def test_group_deletion_plan_says_that_offsets_on_topics_hidden_by_acls_are_deleted_too(
     cluster: SimulatedCluster, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -76,6 +77,7 @@ async def test_plan_names_the_reset_config_of_the_group_type(stage: Stage, kind)
     assert ("share.auto" in (await stage.plan(DeleteGroup("billing"))).undo) == (kind == "share")
 
 
+@pytest.mark.slow
 async def test_group_that_another_client_deletes_first_counts_as_deleted(stage: Stage) -> None:
     def respond(_):
         stage.cluster.groups.clear()
@@ -85,6 +87,7 @@ async def test_group_that_another_client_deletes_first_counts_as_deleted(stage: 
     assert (await stage.do(DeleteGroup("billing"))).is_done
 
 
+@pytest.mark.slow
 async def test_group_is_not_known_to_be_gone_while_a_broker_is_silent(stage) -> None:
     stage.cluster.on_change = lambda: stage.cluster.dead.add(3)
     assert not (await stage.do(DeleteGroup("billing"))).is_done

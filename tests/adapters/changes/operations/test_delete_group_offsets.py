@@ -28,6 +28,7 @@ async def test_plan_follows_the_group_type(stage: Stage, kind, script, api) -> N
     assert ("delivery counts" in " ".join(plan.warnings)) == (kind == "share")
 
 
+@pytest.mark.slow
 async def test_audit_log_keeps_the_offsets_that_a_long_plan_omits(stage: Stage) -> None:
     stage.offsets.update({("orders", index): 7 for index in range(210)})
     assert (await stage.plan(DELETE)).facts[-1] == "orders 199   7 → none"
@@ -45,6 +46,7 @@ async def test_planned_deletion_is_a_value_without_the_state_of_the_group(stage)
     assert (planned, repr(planned)) == (expected, repr(expected))
 
 
+@pytest.mark.slow
 async def test_rejection_of_every_partition_names_the_consumed_topic(stage) -> None:
     stage.offsets.update({("orders", index): 7 for index in range(300)})
     stage.cluster.reject_next(ApiKey.OFFSET_DELETE, ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC)

@@ -34,6 +34,7 @@ async def test_no_group_is_deleted_if_one_commits_on_a_new_topic(stage: Stage) -
     assert stage.cluster.changes == []
 
 
+@pytest.mark.slow
 async def test_groups_are_deleted_even_if_offsets_expired_after_planning(stage: Stage) -> None:
     stage.cluster.groups["audit"] = {}
     plan = await stage.plan(BOTH)
@@ -42,6 +43,7 @@ async def test_groups_are_deleted_even_if_offsets_expired_after_planning(stage: 
     assert (outcome, stage.cluster.groups) == (ChangeOutcome(OutcomeState.DONE, "Deleted 2 groups."), {})
 
 
+@pytest.mark.slow
 async def test_groups_that_are_still_listed_do_not_count_as_deleted(stage: Stage) -> None:
     stage.cluster.groups["audit"] = {}
     stage.cluster.takes_effect = False
@@ -58,6 +60,7 @@ async def delete_all(cluster: SimulatedCluster, paths) -> ChangeOutcome:
     return await executor.apply(plan, typed="delete 4 groups")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("topic", "kept"), [("payments", ["c"]), ("orders", [])])
 async def test_group_is_kept_if_it_gains_a_topic_while_the_others_are_deleted(paths, topic, kept) -> None:
     cluster = SimulatedCluster()
@@ -73,6 +76,7 @@ async def test_group_is_kept_if_it_gains_a_topic_while_the_others_are_deleted(pa
     assert any("c was not deleted: it has gained offsets" in note for note in outcome.notes) is bool(kept)
 
 
+@pytest.mark.slow
 async def test_coordinator_that_stops_responding_is_not_awaited_again_for_each_group(paths) -> None:
     unanswered: set[str] = set()
 

@@ -56,6 +56,7 @@ async def test_delete_records_plan_warns_that_affected_groups_are_unknown_if_lis
     assert "Cannot determine which groups" in plan.warnings[-1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", [DeleteRecords("orders", 6), DeleteTopic("orders")])
 @pytest.mark.parametrize("may_describe_cluster", [True, False])
 async def test_deletion_plan_warns_if_acls_may_hide_groups(
@@ -68,6 +69,7 @@ async def test_deletion_plan_warns_if_acls_may_hide_groups(
     assert any("ACLs may hide" in text for text in plan.warnings) is not may_describe_cluster
 
 
+@pytest.mark.slow
 async def test_record_deletion_plan_warns_that_groups_were_not_checked_if_the_coordinator_moves(
     cluster, operator_of
 ):
@@ -85,6 +87,7 @@ async def test_record_deletion_plan_warns_that_groups_were_not_checked_if_the_co
     assert "groups could not be checked" in " ".join(plan.warnings)
 
 
+@pytest.mark.slow
 async def test_record_deletion_by_time_is_refused_if_the_log_was_truncated_after_planning(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -97,6 +100,7 @@ async def test_record_deletion_by_time_is_refused_if_the_log_was_truncated_after
     assert [log.log_start for log in cluster.topics["orders"]] == [0, 0]
 
 
+@pytest.mark.slow
 async def test_plan_to_delete_records_by_time_warns_that_out_of_order_older_records_may_remain(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -107,6 +111,7 @@ async def test_plan_to_delete_records_by_time_warns_that_out_of_order_older_reco
         await operator_of().plan(DeleteRecords("orders", time_ms=0))
 
 
+@pytest.mark.slow
 async def test_plan_counts_the_offsets_between_each_log_start_and_the_cutoff(stage: Stage) -> None:
     stage.cluster.brokers.add(0)
     stage.cluster.put("orders", ((0,), (1,), (2,)))
@@ -124,6 +129,7 @@ async def test_plan_counts_the_offsets_between_each_log_start_and_the_cutoff(sta
     assert stage.audited == {"offset": 1_000, "time_ms": None, "before": {"0": 1_000}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("cutoff", "is_emptied"), [(999, False), (1_000, True)])
 async def test_plan_warns_only_about_partitions_that_it_empties(stage: Stage, cutoff, is_emptied) -> None:
     stage.cluster.fill(end=1_000)
@@ -135,17 +141,20 @@ async def test_plan_warns_only_about_partitions_that_it_empties(stage: Stage, cu
     ) != is_emptied
 
 
+@pytest.mark.slow
 async def test_empty_topic_has_no_records_before_any_time(stage: Stage) -> None:
     stage.cluster.fill(first=1_000, end=1_000)
     assert "has no records before 1970" in await stage.refused(DeleteRecords("orders", time_ms=5))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("count", "rest"), [(200, ()), (201, ("and 1 more",)), (450, ("and 250 more",))])
 async def test_long_plan_counts_the_partitions_that_it_omits(stage: Stage, count, rest) -> None:
     stage.cluster.put("orders", ((1,),) * count)
     assert (await stage.plan(DeleteRecords("orders", 5))).facts[200:] == rest
 
 
+@pytest.mark.slow
 async def test_deletion_by_time_keeps_its_planned_cutoff_if_older_records_arrive(stage: Stage) -> None:
     stage.cluster.fill(end=500)
     cluster = stage.cluster
@@ -164,6 +173,7 @@ def respond_with(stage: Stage, *codes: int) -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCode.POLICY_VIOLATION])
 async def test_rejection_by_one_partition_leaves_the_deletion_incomplete(stage: Stage, code) -> None:
     respond_with(stage, 0, code, 0, 0)
@@ -172,6 +182,7 @@ async def test_rejection_by_one_partition_leaves_the_deletion_incomplete(stage: 
     assert "in 3 of 4 partitions. Partition 1 failed" in outcome.message
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("start", "is_done"), [(499, False), (500, True), (501, True)])
 async def test_timed_out_deletion_is_done_only_if_the_log_start_reached_the_cutoff(
     stage: Stage, start, is_done
@@ -196,6 +207,7 @@ async def test_unconfirmed_leader_proves_a_deletion_only_if_it_is_the_only_repli
         assert (await stage.do(DeleteRecords("orders", 5))).is_done
 
 
+@pytest.mark.slow
 async def test_only_a_deletion_stops_at_a_newer_record_that_tiered_storage_hides(
     stage: Stage, monkeypatch
 ) -> None:
@@ -206,6 +218,7 @@ async def test_only_a_deletion_stops_at_a_newer_record_that_tiered_storage_hides
     assert set(stage.offsets.values()) == {8}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("topic_id", [bytes(16), SECOND_ID], ids=["lower", "higher"])
 async def test_nothing_is_sent_to_a_topic_that_is_recreated_after_the_last_check(
     stage: Stage, topic_id
@@ -221,6 +234,7 @@ async def test_nothing_is_sent_to_a_topic_that_is_recreated_after_the_last_check
     assert stage.cluster.changes == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [0, ErrorCode.POLICY_VIOLATION])
 async def test_only_a_successful_retry_settles_a_request_that_timed_out(stage: Stage, code) -> None:
     def respond(_):
@@ -248,6 +262,7 @@ async def test_offline_or_missing_partition_is_refused_before_any_request(
     assert {api for api, _ in stage.cluster.requests} <= {ApiKey.METADATA, ApiKey.API_VERSIONS}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("leader", "reason"), [(-1, "no leader"), (0, "cannot reach broker 0")])
 async def test_leader_that_is_lost_after_planning_leaves_the_deletion_incomplete(
     stage, leader, reason
@@ -259,6 +274,7 @@ async def test_leader_that_is_lost_after_planning_leaves_the_deletion_incomplete
     assert (outcome.state, reason in outcome.message) == (OutcomeState.INCOMPLETE, True)
 
 
+@pytest.mark.slow
 async def test_partition_that_the_response_omits_is_unknown(stage) -> None:
     respond_with(stage, 0)
     stage.cluster.put("orders", ((1,), (1,)))
@@ -266,6 +282,7 @@ async def test_partition_that_the_response_omits_is_unknown(stage) -> None:
         await stage.do(DeleteRecords("orders", 5))
 
 
+@pytest.mark.slow
 async def test_offsets_from_a_file_apply_per_partition_and_may_not_pass_the_end(cluster, operator_of) -> None:
     with_groups(cluster)
     cluster.fill(first=2)

@@ -57,6 +57,7 @@ async def test_rejection_is_blamed_on_a_new_topic_only_if_the_id_changed(
     assert ("recreated" in str(caught.value)) == (code == ErrorCode.UNKNOWN_TOPIC_ID and topic_id != FIRST_ID)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_lost", [False, True])
 async def test_queued_deletion_is_known_even_without_a_response(stage: Stage, is_lost) -> None:
     stage.cluster.mode = Mode.ZOOKEEPER
@@ -69,6 +70,7 @@ async def test_queued_deletion_is_known_even_without_a_response(stage: Stage, is
     assert reports[-1].stage is (ChangeStage.LOST if is_lost else ChangeStage.WAITING)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["Orders", "__remote_log_metadata", "orders"])
 async def test_only_the_index_of_tiered_storage_needs_the_override(stage: Stage, name) -> None:
     stage.cluster.put(name := decoded(name), ((1,),))
@@ -92,6 +94,7 @@ def test_command_repeats_that_compaction_is_assumed(is_assumed) -> None:
     assert ("--assume-compacted" in operation_for(change).command_args(change)) is is_assumed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("release", "age_ms", "is_expected"),
     [
@@ -121,6 +124,7 @@ async def test_new_records_are_expected_within_a_minute_of_the_last(
         assert 1_799_999_940_000 in {sent.topics[0].partitions[0].timestamp for sent in lookups}
 
 
+@pytest.mark.slow
 async def test_truncation_and_empty_new_partitions_are_not_writes(stage) -> None:
     cluster = stage.cluster
     plan = await stage.plan(DELETE)
@@ -129,6 +133,7 @@ async def test_truncation_and_empty_new_partitions_are_not_writes(stage) -> None
     assert (await stage.operator.apply(as_reviewed(plan), typed="orders")).is_done
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_denied", [True, False])
 async def test_plan_says_if_the_overrides_cannot_be_saved(stage, is_denied) -> None:
     known = await stage.plan(DELETE)

@@ -21,6 +21,7 @@ from tests.support.clusters.simulated.cluster import SimulatedCluster
 BOTH = DeleteTopics((DeleteTopic("orders"), DeleteTopic("others")))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("sizes", "total"), [([5, 7], 12), ([5, None], None)])
 async def test_total_size_is_known_only_if_every_size_is(stage: Stage, sizes, total) -> None:
     stage.cluster.admin.bytes_on_disk = AsyncMock(side_effect=sizes)
@@ -73,6 +74,7 @@ async def test_plan_names_the_backups_if_there_are_any(stage, tmp_path, has_back
     assert files == [str(one.backup) if has_backup else "" for one in plan.definitions]
 
 
+@pytest.mark.slow
 async def test_interrupted_wait_for_the_quota_keeps_the_definition_of_a_topic_that_is_deleted(paths) -> None:
     cluster = SimulatedCluster()
     for name in ("first", "second"):

@@ -161,6 +161,7 @@ def test_recovery_advice_says_which_brokers_must_return_for_a_clean_election(
     assert "unflushed" in advice
 
 
+@pytest.mark.slow
 async def test_unclean_election_outcome_reports_the_data_loss(
     cluster: SimulatedCluster, operator_of: Executors
 ) -> None:
@@ -176,6 +177,7 @@ async def test_unclean_election_outcome_reports_the_data_loss(
     assert [read.election_type for _, read in cluster.changes] == [1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "observed", [LastEndOffsets(SECOND_ID, {0: (40, 0)}), LastEndOffsets(FIRST_ID, {0: (40, -3)})]
 )
@@ -289,6 +291,7 @@ def take_offline(stage: Stage, count: int) -> None:
     stage.set_partitions(*(partition(index, (DOWN, 0), (DOWN,), leader=-1) for index in range(count)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("selected", "elected"), [((1,), [1]), ((0, 2), [0, 2]), ((), list(range(12)))])
 async def test_election_covers_exactly_the_selected_partitions(stage: Stage, selected, elected) -> None:
     take_offline(stage, 12)
@@ -306,6 +309,7 @@ async def test_election_covers_exactly_the_selected_partitions(stage: Stage, sel
     )
 
 
+@pytest.mark.slow
 async def test_partial_election_names_the_rejected_and_the_waiting_partitions(stage: Stage) -> None:
     def respond(_):
         stage.cluster.put("orders", ((0,),) * 3, leaderless=(1, 2))
@@ -367,6 +371,7 @@ async def test_outdated_plan_says_what_has_changed(stage: Stage, leader, reason)
         await stage.operator.apply(plan, typed="orders")
 
 
+@pytest.mark.slow
 async def test_outcome_has_the_leader_and_end_offset_of_each_partition(stage: Stage) -> None:
     def come_back() -> None:
         stage.cluster.brokers |= {7, 8}
@@ -386,6 +391,7 @@ async def test_audit_log_names_no_best_candidate_without_its_epoch(stage) -> Non
     assert [(each["leader"], each["best_candidate"]) for each in stage.audited["partitions"]] == [(0, None)]
 
 
+@pytest.mark.slow
 async def test_election_of_many_partitions_is_confirmed_by_one_read(stage) -> None:
     take_offline(stage, 260)
     stage.cluster.admin.topic = read = AsyncMock(wraps=stage.cluster.admin.topic)

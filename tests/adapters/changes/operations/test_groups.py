@@ -46,6 +46,7 @@ DAY_MS = 86_400_000
 AN_HOUR_AHEAD = timezone(timedelta(hours=1))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("aim", "value", "after"),
     [
@@ -74,6 +75,7 @@ async def test_every_offset_reset_mode_commits_the_requested_offsets_clamped_to_
     assert tuple(stage.offsets.values()) == after
 
 
+@pytest.mark.slow
 async def test_offset_reset_plan_shows_the_target_time_with_its_time_zone(stage: Stage) -> None:
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, 6_000, zone=AN_HOUR_AHEAD))
     assert plan.warnings[0] == "Target: first record at or after 1970-01-01 01:00:06 UTC+01:00."
@@ -100,6 +102,7 @@ async def test_offset_reset_can_include_a_topic_on_which_the_group_has_never_com
     assert "others 0   none → 10   new lag 0" in plan.facts
 
 
+@pytest.mark.slow
 async def test_offset_reset_plan_shows_the_timestamp_and_key_of_the_next_record_to_be_consumed(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -204,6 +207,7 @@ async def test_changing_a_nonexistent_group_is_refused(stage: Stage, change: Cha
     assert ("specify its topics" in refusal) is isinstance(change, ResetOffsets)
 
 
+@pytest.mark.slow
 async def test_offset_reset_creates_a_group_that_does_not_exist_yet(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -226,6 +230,7 @@ API = {
 }
 
 
+@pytest.mark.slow
 @EACH
 async def test_group_change_succeeds_on_retry_after_the_coordinator_moves(
     stage: Stage, change: Change, monkeypatch: pytest.MonkeyPatch
@@ -234,6 +239,7 @@ async def test_group_change_succeeds_on_retry_after_the_coordinator_moves(
     assert (await stage.do(change)).is_done
 
 
+@pytest.mark.slow
 @EACH
 @pytest.mark.parametrize("codes", [[15, 25], [16, 25]])
 async def test_group_change_has_an_unknown_outcome_if_the_coordinator_moves_and_the_retry_is_rejected(
@@ -244,6 +250,7 @@ async def test_group_change_has_an_unknown_outcome_if_the_coordinator_moves_and_
         await stage.do(change)
 
 
+@pytest.mark.slow
 @EACH
 async def test_group_change_outcome_is_unknown_if_the_coordinator_moves_and_cannot_be_found(
     stage: Stage, change: Change
@@ -275,6 +282,7 @@ async def test_group_is_reported_as_unchanged_if_the_coordinator_rejects_the_req
     assert stage.offsets == before
 
 
+@pytest.mark.slow
 @EACH
 async def test_group_change_succeeds_after_a_lost_response_if_the_coordinator_applied_the_change(
     stage: Stage, change: Change
@@ -285,6 +293,7 @@ async def test_group_change_succeeds_after_a_lost_response_if_the_coordinator_ap
     assert "broker 1 closed the connection" in outcome.notes[0]
 
 
+@pytest.mark.slow
 @EACH
 async def test_group_change_has_an_unknown_outcome_if_the_response_is_lost_and_the_group_is_unchanged(
     stage: Stage, change: Change
@@ -295,6 +304,7 @@ async def test_group_change_has_an_unknown_outcome_if_the_response_is_lost_and_t
         await stage.do(change)
 
 
+@pytest.mark.slow
 async def test_deleting_group_offsets_for_one_topic_keeps_the_offsets_for_other_topics(
     stage: Stage,
 ) -> None:
@@ -306,6 +316,7 @@ async def test_deleting_group_offsets_for_one_topic_keeps_the_offsets_for_other_
     assert stage.cluster.groups == {}
 
 
+@pytest.mark.slow
 async def test_offsets_of_an_active_group_can_be_deleted_for_a_topic_that_no_member_consumes(
     stage: Stage,
 ) -> None:
@@ -345,6 +356,7 @@ async def test_group_deletion_plan_says_that_new_consumers_will_follow_auto_offs
     assert plan.undo == "The group has no offsets. It is recreated as soon as a consumer joins it."
 
 
+@pytest.mark.slow
 async def test_delete_topic_plan_names_the_consuming_groups(stage: Stage) -> None:
     topic = stage.cluster.describe("orders")
     stage.cluster.brokers = {1}
@@ -379,6 +391,7 @@ async def test_topic_deletion_plan_warns_of_unchecked_groups_if_one_offset_fetch
     assert ("groups could not be checked" in warnings) == bool(code)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [50, 51])
 async def test_delete_topic_plan_warns_if_a_broker_coordinates_too_many_groups_to_check(
     stage: Stage, count: int
@@ -404,6 +417,7 @@ async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_groups_ca
     assert plan.warnings[0].startswith("Cannot determine which groups are consuming this topic")
 
 
+@pytest.mark.slow
 async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_a_coordinator_is_offline(
     stage: Stage,
 ) -> None:
@@ -461,6 +475,7 @@ async def test_group_changes_name_the_missing_describe_permission_if_acls_hide_t
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("committed", "lag"), [(10, "unknown"), (3, "≥7")])
 async def test_deletion_plans_do_not_take_a_partition_without_an_offset_for_consumed(
     stage: Stage, committed: int, lag: str

@@ -39,6 +39,7 @@ async def run(operator_of: Make, change: Change) -> ChangeOutcome:
     return await operator.apply(plan, typed=plan.confirmation.expected)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("error", "note"),
     [
@@ -97,6 +98,7 @@ async def test_acl_change_is_incomplete_if_one_acl_is_refused(
 RECORDS = DeleteRecords("orders", 5)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("why", ["it has no leader", "cannot reach broker 2"])
 async def test_delete_records_reports_a_partition_with_an_unreachable_leader_as_failed(
     cluster: SimulatedCluster, operator_of: Make, why: str
@@ -117,6 +119,7 @@ async def test_delete_records_reports_a_partition_with_an_unreachable_leader_as_
         await operator.apply(later, typed="orders")
 
 
+@pytest.mark.slow
 async def test_record_deletion_has_an_unknown_outcome_only_for_the_partition_with_a_lost_response(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:

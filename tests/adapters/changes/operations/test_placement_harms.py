@@ -97,6 +97,7 @@ async def test_compacted_topic_is_not_assumed_empty_while_it_is_offline(cluster,
     assert "could not be counted" in harm.message
 
 
+@pytest.mark.slow
 async def test_compacted_topic_grows_only_after_its_name_is_typed(cluster, executor):
     cluster.configs["orders"]["cleanup.policy"] = "compact"
     plan = await executor.plan(AddPartitions("orders", 2))

@@ -97,6 +97,7 @@ def numbered(count: int) -> list[NewRecord]:
     return [NewRecord(b"v", partition=0, number=number) for number in range(1, count + 1)]
 
 
+@pytest.mark.slow
 async def test_producing_many_records_writes_a_single_result_entry_to_the_audit_log(state: Producing) -> None:
     change, outcome = await state.write(Given(*numbered(1_200)))
     assert outcome.message == "Wrote 1,200 records to orders."
@@ -145,6 +146,7 @@ async def test_produce_rejects_a_record_that_exceeds_the_max_record_size_option(
     assert state.stored == []
 
 
+@pytest.mark.slow
 async def test_produce_sends_a_large_compressible_record_if_the_topics_size_limit_is_unknown(
     state: Producing,
 ) -> None:
@@ -184,6 +186,7 @@ async def test_produce_error_reports_how_many_records_were_written(
     assert state.calls("close") == 1
 
 
+@pytest.mark.slow
 async def test_produce_is_incomplete_if_the_broker_is_lost_midway(state: Producing) -> None:
     error = NoResponseError("broker 1: no answer")
     change, outcome = await state.write(state.fail_after_two(error))
@@ -191,6 +194,7 @@ async def test_produce_is_incomplete_if_the_broker_is_lost_midway(state: Produci
     assert change.tally.stopped_by is error
 
 
+@pytest.mark.slow
 async def test_produce_failure_before_the_first_record_is_audited_as_not_sent(state: Producing) -> None:
     state.cluster.intercept(ApiKey.INIT_PRODUCER_ID, Mock(side_effect=NoResponseError("broker 1: no answer")))
     with pytest.raises(NoResponseError, match="broker 1: no answer"):

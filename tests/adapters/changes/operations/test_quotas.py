@@ -58,6 +58,7 @@ def change_from_command(plan: ChangePlan) -> Change:
     return change
 
 
+@pytest.mark.slow
 async def test_setting_quotas_applies_the_new_rates_and_audits_the_old_and_new_values(
     operator: ChangeExecutor, cluster: SimulatedCluster, paths: ChangePaths
 ) -> None:
@@ -193,6 +194,7 @@ async def test_denied_quota_change_names_the_required_permission(
         await operator.apply(plan, typed="yes")
 
 
+@pytest.mark.slow
 async def test_quota_change_succeeds_after_a_lost_response_only_if_the_new_value_is_read_back(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -217,6 +219,7 @@ async def test_quota_change_is_refused_if_the_quotas_changed_after_planning(
     assert cluster.quotas[ALICE] == {PRODUCER: 7e6}
 
 
+@pytest.mark.slow
 async def test_quota_change_has_an_unknown_outcome_if_the_response_has_no_entries(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:

@@ -73,6 +73,7 @@ async def start_reassignments(
     return tasks
 
 
+@pytest.mark.slow
 async def test_all_throttles_are_removed_after_two_concurrent_reassignments_finish(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -103,6 +104,7 @@ def throttled(cluster: SimulatedCluster) -> set[str]:
     return {broker for broker, values in cluster.broker_configs.items() if values}
 
 
+@pytest.mark.slow
 async def test_throttle_stays_set_when_one_reassignment_finishes_while_another_is_running(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -117,6 +119,7 @@ async def test_throttle_stays_set_when_one_reassignment_finishes_while_another_i
     assert throttled(cluster) == set()
 
 
+@pytest.mark.slow
 async def test_reassignment_keeps_waiting_for_completion_during_a_brief_controller_outage(
     operator: ChangeExecutor, cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -146,6 +149,7 @@ async def test_reassignment_keeps_waiting_for_completion_during_a_brief_controll
     assert throttled(cluster) == {"1", "2", "3"}
 
 
+@pytest.mark.slow
 async def test_controller_outage_error_omits_throttle_advice_if_the_reassignment_is_unthrottled(
     operator: ChangeExecutor, cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -186,6 +190,7 @@ def silent(_request: Any) -> Any:
     raise NoResponseError("broker 1: no answer")
 
 
+@pytest.mark.slow
 async def test_reassignment_plan_warns_if_running_reassignments_cannot_be_listed(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -197,6 +202,7 @@ async def test_reassignment_plan_warns_if_running_reassignments_cannot_be_listed
     assert warning.startswith("Could not list the running reassignments")
 
 
+@pytest.mark.slow
 async def test_throttle_stays_set_after_a_reassignment_if_running_reassignments_cannot_be_listed(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -246,6 +252,7 @@ async def test_cancelling_reassignments_is_incomplete_if_the_controller_refuses_
     assert audit_lines(paths)[-1]["outcome"] == "incomplete"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arrives", "message"),
     [(True, "Nothing was cancelled."), (False, "Cancelled the reassignment of 1 partition.")],
@@ -300,6 +307,7 @@ async def test_reassignment_cancellation_plan_mentions_a_throttle_only_if_one_is
     assert [warning.startswith("Broker 1 is throttled.") for warning in warnings] == [True] * count
 
 
+@pytest.mark.slow
 async def test_reassignment_is_incomplete_if_it_ends_with_the_replicas_unchanged(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -314,6 +322,7 @@ async def test_reassignment_is_incomplete_if_it_ends_with_the_replicas_unchanged
     )
 
 
+@pytest.mark.slow
 async def test_topic_deleted_during_a_reassignment_is_not_counted_as_reassigned(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -324,6 +333,7 @@ async def test_topic_deleted_during_a_reassignment_is_not_counted_as_reassigned(
     assert outcome.notes == ("orders-0 no longer exists, or you are not authorized to describe it.",)
 
 
+@pytest.mark.slow
 async def test_reassignment_outcome_is_unknown_if_assignments_are_unreadable(
     operator: ChangeExecutor, cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -339,6 +349,7 @@ async def test_reassignment_outcome_is_unknown_if_assignments_are_unreadable(
     assert throttled(cluster) == set()
 
 
+@pytest.mark.slow
 async def test_message_after_an_interrupted_reassignment_mentions_the_throttle_and_rollback_file(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -356,6 +367,7 @@ async def test_message_after_an_interrupted_reassignment_mentions_the_throttle_a
     assert "The throttle stays in place until" in reports[-1].message
 
 
+@pytest.mark.slow
 async def test_reassignment_plan_warns_that_the_new_throttle_also_applies_to_running_reassignments(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -367,6 +379,7 @@ async def test_reassignment_plan_warns_that_the_new_throttle_also_applies_to_run
     assert "share the new rate" not in " ".join((await operator.plan(second)).warnings)
 
 
+@pytest.mark.slow
 async def test_previous_throttle_rate_is_reported_if_ktui_does_not_wait_for_the_reassignment_to_end(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
@@ -564,6 +577,7 @@ async def test_partly_rejected_reassignment_is_incomplete(operator, cluster) -> 
     assert (" 2 partitions" in outcome.message, "others-0" in outcome.notes[0]) == (True, True)
 
 
+@pytest.mark.slow
 async def test_rejection_of_many_moves_reports_a_throttle_that_remains(
     operator, cluster, monkeypatch
 ) -> None:

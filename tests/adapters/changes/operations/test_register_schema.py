@@ -47,6 +47,7 @@ def change(stub: StubRegistry, subject: str = "orders-value") -> RegisterSchema:
     )
 
 
+@pytest.mark.slow
 async def test_registering_a_schema_under_an_existing_subject_reports_the_new_version_number(
     stub: StubRegistry, operator: ChangeExecutor
 ) -> None:
@@ -75,6 +76,7 @@ async def test_incompatible_schema_is_refused_during_planning(
         await operator.plan(change(stub))
 
 
+@pytest.mark.slow
 async def test_registry_rejection_is_reported_with_its_http_status(
     stub: StubRegistry, operator: ChangeExecutor
 ) -> None:
@@ -84,6 +86,7 @@ async def test_registry_rejection_is_reported_with_its_http_status(
         await operator.apply(plan)
 
 
+@pytest.mark.slow
 async def test_schema_registration_without_a_response_has_an_unknown_outcome(
     stub: StubRegistry, operator: ChangeExecutor
 ) -> None:

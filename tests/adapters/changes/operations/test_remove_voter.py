@@ -27,6 +27,7 @@ def cluster(stage) -> SimulatedCluster:
     return with_quorum(stage.cluster)
 
 
+@pytest.mark.slow
 async def test_removal_records_the_voter_and_how_to_add_it_again(stage) -> None:
     plan = await stage.plan(REMOVE)
     assert plan.change.directory_id in plan.command

@@ -78,6 +78,7 @@ def test_kafka_command_has_the_same_scope_or_is_omitted(change, script, options)
     assert " ".join(OPERATION.kafka_command_args(change)) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("change", "value"), [(LATEST, None), (SHIFT, 1)])
 async def test_audit_log_has_a_value_only_for_targets_that_take_one(stage: Stage, change, value) -> None:
     await stage.do(change)
@@ -91,6 +92,7 @@ async def test_guards_see_the_topics_of_an_unplanned_reset(cluster, operator_of,
     assert len(await executor.refusals(replace(LATEST, only=only))) == refusals
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("moving", "staying", "rest"),
     [
@@ -115,6 +117,7 @@ async def test_plan_names_the_first_partitions_that_no_longer_exist(stage: Stage
     assert (await stage.warnings(LATEST)).endswith(ending)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("only", [(), (("orders", None),)])
 async def test_shift_skips_and_names_the_partitions_without_an_offset(stage: Stage, only) -> None:
     stage.cluster.put("orders", ((1,),) * 9)
@@ -183,6 +186,7 @@ def test_skip_needs_explicit_partitions(only) -> None:
         OPERATION.check(ResetOffsets("billing", ResetTarget.SKIP, only=only))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["classic", "share"])
 async def test_only_a_consumer_group_is_checked_for_clients_that_undo_the_reset(
     stage: Stage, monkeypatch, kind
@@ -195,6 +199,7 @@ async def test_only_a_consumer_group_is_checked_for_clients_that_undo_the_reset(
     assert ("Still committing." in await stage.warnings(LATEST)) == (kind == "classic")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("target", [499, 500, 501])
 async def test_share_group_proves_a_lost_reset_only_by_having_moved(stage: Stage, target) -> None:
     stage.cluster.fill(end=1_000)
@@ -212,6 +217,7 @@ def test_absolute_target_cannot_be_negative(aim) -> None:
         OPERATION.check(ResetOffsets("billing", aim, -1))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("start", "is_outdated"), [(3, False), (4, False), (5, True)])
 async def test_plan_is_outdated_once_its_target_is_deleted(stage: Stage, start, is_outdated) -> None:
     plan = await stage.plan(SHIFT)
@@ -230,6 +236,7 @@ async def test_only_a_missing_group_gets_advice_on_creating_it(stage: Stage, mon
     assert ("new group" in await stage.refused(LATEST)) is (code is ErrorCode.GROUP_ID_NOT_FOUND)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("only", [(), FIRST])
 async def test_lost_commit_is_proved_by_the_selected_partitions(stage: Stage, only) -> None:
     stage.cluster.disconnects_after = {ApiKey.OFFSET_COMMIT}
@@ -256,6 +263,7 @@ async def test_plan_is_outdated_if_an_offset_is_known_to_have_moved(
         offsets.check(Mock(offsets={} if now is None else {("orders", 0): now}, unseen=unseen))
 
 
+@pytest.mark.slow
 async def test_partly_denied_reset_counts_the_offsets_and_names_the_permission(stage: Stage) -> None:
     stage.cluster.put("orders", ((1,),) * 8)
     codes = [ErrorCode.TOPIC_AUTHORIZATION_FAILED] * 3 + [0] * 5

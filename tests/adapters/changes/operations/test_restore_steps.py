@@ -213,6 +213,7 @@ async def test_failed_upload_is_an_outcome_if_the_cluster_may_have_changed(
     assert "Add --config" not in evidence.messages[-1]
 
 
+@pytest.mark.slow
 async def test_interrupted_restore_counts_the_records_in_flight(context, tmp_path, monkeypatch) -> None:
     records = [stored(offset, value="v" * 300_000) for offset in range(4)]  # Each fills a batch.
     path = write_backup(tmp_path / "file", records)

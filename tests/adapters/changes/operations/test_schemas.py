@@ -70,6 +70,7 @@ async def delete(operator: ChangeExecutor, change: DeleteSchema) -> str:
     return (await operator.apply(plan, typed=change.subject)).message
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", [CONFLUENT_5_4, CONFLUENT_7], ids=lambda release: release.name)
 async def test_subject_is_soft_deleted_by_default(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
@@ -83,6 +84,7 @@ async def test_subject_is_soft_deleted_by_default(
         await operator.plan(change)
 
 
+@pytest.mark.slow
 @EVERY
 async def test_permanent_subject_deletion_soft_deletes_the_subject_first(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
@@ -107,6 +109,7 @@ async def test_subject_soft_delete_is_refused_if_the_registry_only_deletes_perma
     assert server.changes == []
 
 
+@pytest.mark.slow
 async def test_soft_deleted_schema_version_can_later_be_deleted_permanently(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
@@ -122,6 +125,7 @@ async def test_soft_deleted_schema_version_can_later_be_deleted_permanently(
     assert server.changes == [plan.request] == ["DELETE /subjects/orders-value/versions/2?permanent=true"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
 async def test_subject_deletion_is_refused_if_another_schema_references_the_subject(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
@@ -133,6 +137,7 @@ async def test_subject_deletion_is_refused_if_another_schema_references_the_subj
     assert (await operator.plan(unused)).refusals == ()
 
 
+@pytest.mark.slow
 async def test_subject_deletion_is_refused_if_a_version_was_added_after_planning(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
@@ -146,6 +151,7 @@ async def test_subject_deletion_is_refused_if_a_version_was_added_after_planning
     assert server.changes == []
 
 
+@pytest.mark.slow
 async def test_permanent_subject_deletion_continues_after_a_lost_soft_delete_response(
     server: StatefulRegistry,
     registry: SubjectRegistry,
@@ -167,6 +173,7 @@ async def test_permanent_subject_deletion_continues_after_a_lost_soft_delete_res
     assert server.versions == []
 
 
+@pytest.mark.slow
 async def test_permanent_subject_deletion_is_refused_if_the_lookup_of_referencing_schemas_fails(
     registry: SubjectRegistry, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -193,6 +200,7 @@ async def test_subject_deletion_is_refused_if_the_subject_belongs_to_a_protected
     assert [refusal.guard for refusal in plan.refusals] == ["protected"]
 
 
+@pytest.mark.slow
 @EVERY
 async def test_setting_a_subjects_compatibility_level_overrides_the_global_level(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
@@ -251,6 +259,7 @@ async def test_compatibility_change_is_refused_if_someone_else_changed_the_level
     assert server.rules["orders-value"] == "FULL"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "release", [CONFLUENT_7, Release("Confluent 7.4", looks_up_without_metadata=True)], ids=lambda r: r.name
 )
@@ -332,6 +341,7 @@ async def test_reference_blocks_a_deletion_unless_it_is_deleted_too(
         await operator.plan(DeleteSchema(registry, "orders-value", version))
 
 
+@pytest.mark.slow
 async def test_deletion_is_refused_if_a_version_disappeared_after_planning(registry, operator) -> None:
     plan = await operator.plan(DeleteSchema(registry, "orders-value"))
     registry.delete("orders-value", 3)
@@ -339,6 +349,7 @@ async def test_deletion_is_refused_if_a_version_disappeared_after_planning(regis
         await operator.apply(plan, typed="orders-value")
 
 
+@pytest.mark.slow
 async def test_outcome_names_a_version_that_was_registered_just_before_the_deletion(
     server, registry, operator
 ) -> None:
@@ -352,6 +363,7 @@ async def test_outcome_names_a_version_that_was_registered_just_before_the_delet
     assert note.endswith("also deleted: 4.")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("for_good", [True, False])
 async def test_soft_deletion_without_a_response_is_never_made_permanent(
     server, registry, operator, monkeypatch, for_good
@@ -379,6 +391,7 @@ def test_versions_start_at_one(version) -> None:
 GAVE_UP = [(500, {"error_code": 50002, "message": "The operation timed out"}), (504, "Gateway Timeout")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("response", GAVE_UP, ids=["registry", "gateway"])
 @pytest.mark.parametrize(
     ("request_start", "build"),
@@ -397,6 +410,7 @@ async def test_change_is_read_back_and_not_resent_after_a_timeout_response(
     assert (outcome.state, len(server.changes)) == (OutcomeState.DONE, 1)
 
 
+@pytest.mark.slow
 async def test_outcome_is_unknown_if_a_deletion_gets_a_gateway_error_and_the_subject_remains(
     server, registry, operator, monkeypatch
 ):
@@ -406,6 +420,7 @@ async def test_outcome_is_unknown_if_a_deletion_gets_a_gateway_error_and_the_sub
         await delete(operator, DeleteSchema(registry, "orders-value"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("for_good", [False, True])
 async def test_read_back_backs_off_after_a_gateway_error(server, registry, operator, monkeypatch, for_good):
     monkeypatch.setattr(server, "_delete", lambda *_: [])
@@ -421,6 +436,7 @@ def registration(registry, subject):
     return RegisterSchema(registry, subject, file="order.avsc", text='"string"', kind="AVRO")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("statuses", [{}, *({"GET /config": (code, {})} for code in (403, 503))], ids=str)
 async def test_deletion_through_an_alias_is_refused_and_names_the_target(
     server, registry, operator, statuses
@@ -433,6 +449,7 @@ async def test_deletion_through_an_alias_is_refused_and_names_the_target(
     assert "alias" not in str((await operator.plan(DeleteSchema(registry, "orders-value"))).warnings)
 
 
+@pytest.mark.slow
 async def test_deleting_the_last_version_keeps_the_subject_config_in_the_plan_and_the_audit_log(
     server, registry, operator
 ):
@@ -454,6 +471,7 @@ async def test_deleting_the_last_version_keeps_the_subject_config_in_the_plan_an
     assert plan.warnings
 
 
+@pytest.mark.slow
 async def test_only_a_soft_deletion_is_planned_if_the_subject_may_be_an_alias(server, registry, operator):
     server.statuses = dict.fromkeys(("GET /config", "GET /subjects/orders-value/versions/latest"), (503, {}))
     (warning,) = (await operator.plan(DeleteSchema(registry, "orders-value"))).warnings
@@ -462,6 +480,7 @@ async def test_only_a_soft_deletion_is_planned_if_the_subject_may_be_an_alias(se
     assert ("alias" in warning, raised.value.name) == (True, "ALIAS_UNKNOWN")
 
 
+@pytest.mark.slow
 async def test_plan_names_the_target_if_a_schema_is_registered_through_an_alias(server, registry, operator):
     server.beside["old-value"] = {"alias": "orders-value"}
     (warning,) = (await operator.plan(registration(registry, "old-value"))).warnings

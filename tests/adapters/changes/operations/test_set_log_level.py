@@ -99,6 +99,7 @@ async def test_temporary_log_level_is_not_reverted_if_the_cluster_id_has_changed
     assert (await stage.reports.get())[1]
 
 
+@pytest.mark.slow
 async def test_reverting_a_temporary_log_level_is_retried_after_a_failure(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -131,6 +132,7 @@ async def test_temporary_log_level_is_reverted_even_if_setting_it_had_an_unknown
     assert stage.cluster.loggers[REQUESTS] == "WARN"
 
 
+@pytest.mark.slow
 async def test_making_a_temporary_log_level_permanent_cancels_the_scheduled_revert(
     stage: Stage,
 ) -> None:

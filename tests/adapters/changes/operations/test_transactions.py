@@ -102,6 +102,7 @@ async def test_transaction_abort_reports_if_a_later_open_transaction_still_block
     assert outcome.notes[0].startswith("orders-0 is still held back at offset 25.")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "error"),
     [

@@ -122,6 +122,7 @@ async def test_each_scram_mechanism_is_sent_in_a_separate_request(
     assert [api for api, _ in cluster.changes] == [ALTER] * 4
 
 
+@pytest.mark.slow
 async def test_scram_user_creation_is_incomplete_if_the_broker_rejects_one_of_two_mechanisms(
     cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
@@ -133,6 +134,7 @@ async def test_scram_user_creation_is_incomplete_if_the_broker_rejects_one_of_tw
         await plan_and_apply(operator, replace(BOB, mechanisms=("SCRAM-SHA-512",)))
 
 
+@pytest.mark.slow
 async def test_scram_user_deletion_removes_all_credentials_unless_a_mechanism_is_specified(
     cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:

@@ -44,6 +44,8 @@ from tests.support.clusters.simulated.users import NEW
 from tests.support.sweeps import sweep
 from tests.support.virtual_time import run_virtual
 
+pytestmark = pytest.mark.slow
+
 PATIENCE = WaitPolicy(6.0, 0.5)
 PAUSING = ("balance-disks", "resume-balance")
 """The changes that wait for a dead cluster to return, until the user interrupts them."""

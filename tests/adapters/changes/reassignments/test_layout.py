@@ -132,6 +132,7 @@ def test_disk_limit_option_is_accepted_for_a_broker_drain_and_for_explicit_assig
     assert (wanted.limit, wanted.has_limit) == (0.9, True)
 
 
+@pytest.mark.slow
 async def test_reassignment_sets_the_planned_log_directories_before_it_starts(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:

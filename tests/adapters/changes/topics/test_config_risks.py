@@ -89,6 +89,7 @@ async def test_disabling_tiered_storage_requires_the_name(
         assert cluster.configs["orders"] == {TIERED: "false"}
 
 
+@pytest.mark.slow
 async def test_deleting_the_remote_log_metadata_topic_requires_the_ignore_tiered_storage_flag(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:

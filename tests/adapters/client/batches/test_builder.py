@@ -23,6 +23,7 @@ def batch_of(*records: NewRecord) -> BatchBuilder:
     return builder
 
 
+@pytest.mark.slow
 def test_built_batch_is_readable_by_aiokafka() -> None:
     chance = random.Random(1)
 
@@ -83,6 +84,7 @@ def test_oversized_batch_is_compressed_with_gzip_or_with_zstd_if_gzip_is_not_eno
     assert [one.value for one in batch] == [value]
 
 
+@pytest.mark.slow
 def test_built_batch_has_the_same_bytes_as_that_of_aiokafka() -> None:
     chance = random.Random(2)
 

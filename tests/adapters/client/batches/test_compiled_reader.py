@@ -83,6 +83,7 @@ def test_decoder_agrees_with_aiokafka_on_complete_and_partial_record_sets(seed: 
     assert read(cut) == oracle(cut)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("codec", CODECS)
 def test_batch_header_and_records_are_decoded_with_every_codec(codec: int) -> None:
     records = some_records(random.Random(codec), 100, 5_001)
@@ -154,6 +155,7 @@ def test_crc_check_detects_a_flipped_bit() -> None:
         assert not is_intact(bytes(broken), one)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_randomly_corrupted_batches_either_decode_or_raise_a_ktui_error(seed: int) -> None:
     chance = random.Random(1_000 + seed)

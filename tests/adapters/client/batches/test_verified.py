@@ -42,6 +42,7 @@ def test_any_flipped_header_bit_costs_exactly_its_batch(codec: int, index: int) 
         assert summary(data, log_end=50) == wanted, bit
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_a_compacted_log_of_mixed_formats_is_intact_wherever_it_is_cut(seed: int) -> None:
     chance = random.Random(seed)
@@ -79,6 +80,7 @@ def test_batches_appended_after_the_high_watermark_was_read_are_intact() -> None
     assert summary(batch(ten(10)) + batch(ten(20)), offset=5, log_end=10) == ([10, 20], [])
 
 
+@pytest.mark.slow
 def test_no_other_code_parses_or_verifies_batch_headers() -> None:
     root = Path(__file__).parents[4]
     raw_access = re.compile(

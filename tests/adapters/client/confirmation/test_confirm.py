@@ -112,6 +112,7 @@ def test_stale_broker_gets_no_further_request_even_from_a_sibling_pool(cluster, 
     assert ({broker for broker, _ in cluster.received}, cluster.topics) == ({2, 3}, {})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("port", [1, 1 + ALIAS])
 def test_stale_broker_is_disputed_and_gets_no_change_when_it_is_the_only_one_left(cluster, run, port):
     async def work():
@@ -190,6 +191,7 @@ def test_silent_witnesses_cost_one_short_wait(run, brokers, hung, dead, port, ve
     assert run(cluster, work, port) == pytest.approx(virtual_s, abs=0.1)
 
 
+@pytest.mark.slow
 def test_topic_that_was_created_after_the_cut_exists(cluster, run):
     cluster.cut_off(1)
     names = [f"fresh-{n}" for n in range(MAX_TOPICS + 1)]
@@ -307,6 +309,7 @@ def test_witnesses_that_fail_the_login_neither_stall_nor_lock_out_the_bootstrap_
     run(cluster, work)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("dead", [set(), {2, 3}], ids=["confirmed", "unconfirmed"])
 @pytest.mark.parametrize(
     "change",
@@ -322,6 +325,7 @@ def test_plan_warns_if_its_offsets_rest_on_one_broker(cluster, run, change, dead
     assert any("stale" in warning for warning in plan.warnings) is bool(dead)
 
 
+@pytest.mark.slow
 def test_group_offsets_come_from_the_current_coordinator(cluster, run):
     cluster.coordinator = 1
     cluster.groups = {"g": {("t", 0): 10}}
@@ -330,6 +334,7 @@ def test_group_offsets_come_from_the_current_coordinator(cluster, run):
     assert run(cluster, lambda: require_group(BrokerAdmin(cluster.pool), "g")).offsets == {("t", 0): 40}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("unreachable", [set(), {2, 3}])
 @pytest.mark.parametrize("scope", [LIVE, WHOLE_CLUSTER])
 def test_any_report_collects_the_doubts_about_its_metadata(cluster, run, unreachable, scope):
@@ -343,6 +348,7 @@ def test_any_report_collects_the_doubts_about_its_metadata(cluster, run, unreach
     assert run(cluster, work) == [True] * bool(unreachable)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("port", "typed_s", "waits"), [(1, None, True), (1, 10, False), (1 + ALIAS, None, False)]
 )

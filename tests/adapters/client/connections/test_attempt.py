@@ -43,6 +43,7 @@ async def stranded_read(pool: BrokerPool, broker: int, stub: Stub) -> asyncio.Ta
     return reading
 
 
+@pytest.mark.slow
 async def test_attempt_starts_over_once_a_later_one_reaches_the_same_broker() -> None:
     stub = responding_stub()
     async with pool_via_link(SlowLink(), stub) as pool:
@@ -52,6 +53,7 @@ async def test_attempt_starts_over_once_a_later_one_reaches_the_same_broker() ->
         assert (stub.connections, pool.silence_s(1)) == (3, 0)
 
 
+@pytest.mark.slow
 async def test_connection_to_another_broker_restarts_no_attempt_until_the_pool_is_told_to() -> None:
     """A hung broker would otherwise get more time, and more connections, whenever a healthy one is reached."""
     stub = responding_stub()

@@ -28,6 +28,7 @@ from tests.adapters.client.connections.sasl_stubs import (
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 
 
+@pytest.mark.slow
 async def test_wrong_password_is_tried_only_three_times() -> None:
     cluster = Cluster("new", brokers=6)
     async with cluster.reached_by(login("old")):
@@ -40,6 +41,7 @@ async def test_wrong_password_is_tried_only_three_times() -> None:
         assert cluster.pool.login_wait_s == float("inf")
 
 
+@pytest.mark.slow
 async def test_manual_retry_makes_a_single_login_attempt_with_previously_rejected_credentials() -> None:
     cluster = Cluster("new", brokers=6)
     async with cluster.reached_by(login("old")):
@@ -55,6 +57,7 @@ async def test_manual_retry_makes_a_single_login_attempt_with_previously_rejecte
         assert cluster.pool.login_wait_s == 0
 
 
+@pytest.mark.slow
 async def test_old_password_is_tried_only_three_times_after_it_is_changed_on_the_brokers() -> None:
     cluster = Cluster("old", brokers=6)
     async with cluster.reached_by(login("old")):
@@ -67,6 +70,7 @@ async def test_old_password_is_tried_only_three_times_after_it_is_changed_on_the
         assert len(cluster.refused) == 3
 
 
+@pytest.mark.slow
 async def test_other_brokers_stay_reachable_if_one_broker_rejects_the_credentials() -> None:
     """The broker may have just restarted and not know the user yet."""
     cluster = Cluster("old", brokers=4)
@@ -83,6 +87,7 @@ async def test_other_brokers_stay_reachable_if_one_broker_rejects_the_credential
         assert cluster.refused == [2]
 
 
+@pytest.mark.slow
 async def test_logins_to_a_broker_stop_after_it_rejects_the_credentials_three_times() -> None:
     cluster = Cluster("old", brokers=4)
     cluster.unaware = {0}
@@ -95,6 +100,7 @@ async def test_logins_to_a_broker_stop_after_it_rejects_the_credentials_three_ti
         assert cluster.refused == [0, 0, 0]
 
 
+@pytest.mark.slow
 async def test_password_corrected_in_its_file_is_picked_up_automatically(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_text(PLAIN.replace("s3cret", "old"))
@@ -151,6 +157,7 @@ async def test_password_that_a_broker_just_rejected_is_not_also_tried_on_the_con
         assert len(cluster.refused) == 1
 
 
+@pytest.mark.slow
 async def test_brokers_stay_reachable_if_the_controllers_reject_the_credentials() -> None:
     cluster = Cluster("old", brokers=6)
     cluster.unaware = {3, 4, 5}
@@ -225,6 +232,7 @@ async def test_concurrent_logins_stop_after_three_rejections_even_if_one_broker_
         assert len(cluster.refused) <= 3
 
 
+@pytest.mark.slow
 async def test_rejected_password_is_not_resent_while_the_new_password_is_still_being_loaded() -> None:
     """The program that supplies the secret may prompt a person."""
     reported = threading.Event()
@@ -245,6 +253,7 @@ async def test_rejected_password_is_not_resent_while_the_new_password_is_still_b
         assert len(cluster.refused) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_shared", [False, True])
 async def test_password_revoked_just_after_authentication_is_tried_only_three_times(
     is_shared: bool,

@@ -155,6 +155,7 @@ def test_length_check_rejects_a_response_that_is_one_byte_shorter_than_its_schem
         check_lengths(DeleteTopicsResponse, bytes(7))
 
 
+@pytest.mark.slow
 def test_importing_a_request_module_does_not_import_the_kio_library() -> None:
     code = "import sys, ktui.adapters.client.requests.describe_quorum; print('kio' in sys.modules)"
     path = os.environ | {"PYTHONPATH": str(Path(ktui.__file__).parents[1])}

@@ -95,6 +95,7 @@ async def test_connection_fails_with_a_dns_timeout_if_the_dns_server_does_not_re
     assert error.reason == "does not resolve (no response within 0.2 s from the DNS server)"
 
 
+@pytest.mark.slow
 async def test_hung_dns_lookup_does_not_block_connections_to_other_hosts(
     silent_name_server: list[str],
 ) -> None:
@@ -144,6 +145,7 @@ async def test_each_resolved_address_is_tried_once_if_all_refuse_the_connection(
     assert tried == [sockaddr for _, sockaddr in found]
 
 
+@pytest.mark.slow
 def test_hung_dns_lookup_does_not_delay_process_exit() -> None:
     program = """
         import asyncio, socket, threading
@@ -279,6 +281,7 @@ async def test_new_connection_fetches_the_api_versions_and_can_send_a_request() 
         await connection.wait_closed()
 
 
+@pytest.mark.slow
 async def test_large_response_is_received_intact() -> None:
     payload = bytes(range(256)) * 40_000
     stub = Stub(responses={METADATA: b"\0" + payload})

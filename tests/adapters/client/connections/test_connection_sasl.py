@@ -174,6 +174,7 @@ async def test_oauth_token_is_fetched_once_and_sent_with_extensions(
     assert node.received[-1].tail.endswith(b"n,,\x01auth=Bearer t1\x01logicalCluster=lkc-1\x01\x01")
 
 
+@pytest.mark.slow
 async def test_oauth_token_that_arrives_after_a_connect_timeout_is_used_for_the_next_connection(
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -261,6 +262,7 @@ async def test_client_secret_is_not_sent_to_a_redirect_target(
         assert other.received == []
 
 
+@pytest.mark.slow
 async def test_rejected_client_secret_is_tried_only_three_times_in_half_an_hour(
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -54,6 +54,7 @@ async def test_tls_connects_if_the_truststore_holds_the_server_certificate_inste
         connection.abort()
 
 
+@pytest.mark.slow
 async def test_untrusted_server_certificate_is_rejected() -> None:
     stub = Stub(tls=server())
     async with running(stub):

@@ -74,6 +74,7 @@ async def test_broker_counts_as_down_if_the_socks_proxy_reports_connection_refus
     assert (error.is_refused, is_node_responding(error)) == (True, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("port", "is_refused"), [("{port}", True), ("22", False)])
 async def test_refused_connection_to_the_ssh_port_of_a_tunnel_is_not_blamed_on_the_broker(
     port: str, is_refused: bool
@@ -83,6 +84,7 @@ async def test_refused_connection_to_the_ssh_port_of_a_tunnel_is_not_blamed_on_t
     assert (await failure(unused_address(), replace(PLAINTEXT, via=via))).is_refused is is_refused
 
 
+@pytest.mark.slow
 async def test_each_kind_of_proxy_or_tunnel_failure_gets_specific_advice() -> None:
     tunnels = [
         SocksProxy("the proxy", unused_address(), None),
@@ -95,6 +97,7 @@ async def test_each_kind_of_proxy_or_tunnel_failure_gets_specific_advice() -> No
         assert is_node_responding(error) is None
 
 
+@pytest.mark.slow
 async def test_connection_is_retried_if_the_broker_closes_it_immediately() -> None:
     stub = LimitedStub()
     stub.rejections = 2
@@ -103,6 +106,7 @@ async def test_connection_is_retried_if_the_broker_closes_it_immediately() -> No
     assert stub.connections == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", [SecurityProtocol.PLAINTEXT, SecurityProtocol.SSL])
 async def test_error_mentions_max_connections_per_ip_after_three_immediate_disconnects(
     protocol: SecurityProtocol,

@@ -235,6 +235,7 @@ async def test_changes_can_be_sent_to_a_controller_once_a_broker_reports_the_sam
         assert await send(pool.link(early.address, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
 
 
+@pytest.mark.slow
 def test_only_security_detection_and_diagnostics_create_a_pool_without_a_cluster_id_check() -> None:
     root = Path(__file__).parents[4]
     sources = {

@@ -43,6 +43,7 @@ async def test_client_waits_out_a_short_quota_throttle() -> None:
         assert await send_raw_request(link, CREATE_TOPICS) == b"yes"
 
 
+@pytest.mark.slow
 def test_throttle_time_is_extracted_from_every_version_of_every_admin_response() -> None:
     changes = {api for api in ApiKey if lane_for(api) is Lane.ADMIN and api in api_key_map}
     for api in changes - {ApiKey.FETCH_SNAPSHOT}:

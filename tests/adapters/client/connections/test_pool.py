@@ -447,6 +447,7 @@ async def test_closing_the_pool_promptly_fails_the_requests_waiting_for_hung_bro
             await send_raw_request(pool.link(silent.address, Lane.READ, timeout_s=5))
 
 
+@pytest.mark.slow
 async def test_pool_stays_usable_after_a_request_is_cancelled_at_any_point() -> None:
     stub = responding_stub()
     async with pool_of(stub) as pool:

@@ -48,6 +48,7 @@ class Client:
         return None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_requested", [False, True])
 async def test_corrected_truststore_is_picked_up_after_the_reload_interval_or_a_manual_retry(
     tmp_path: Path, is_requested: bool
@@ -141,6 +142,7 @@ async def test_token_that_expires_during_the_login_is_renewed_once_without_a_bac
     assert len(expiries) == len(lifetimes_s)
 
 
+@pytest.mark.slow
 async def test_timeout_waiting_for_the_kdc_is_reported_as_a_kerberos_failure(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

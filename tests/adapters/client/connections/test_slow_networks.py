@@ -35,6 +35,7 @@ async def read(pool: BrokerPool, lane: Lane = Lane.READ, timeout_s: float = SHOR
     return await send_raw_request(pool.link(1, lane, timeout_s=timeout_s))
 
 
+@pytest.mark.slow
 async def test_requests_succeed_even_if_authentication_takes_longer_than_their_timeout() -> None:
     link = SlowLink(login_s=3 * SHORT_S)
     async with pool_via_link(link, with_sasl(), security=login("s3cret")) as pool:
@@ -53,6 +54,7 @@ async def test_connection_is_reused_after_a_request_is_cancelled_during_authenti
         assert stub.connections == 1
 
 
+@pytest.mark.slow
 async def test_connection_is_reused_after_a_request_times_out_during_a_slow_handshake() -> None:
     link = SlowLink(rtt_s=SHORT_S)
     async with pool_via_link(link, responding_stub()) as pool:
@@ -65,6 +67,7 @@ async def test_connection_is_reused_after_a_request_times_out_during_a_slow_hand
         assert link.counts()["TCP"] == 1
 
 
+@pytest.mark.slow
 async def test_queued_requests_do_not_time_out_while_the_broker_keeps_responding() -> None:
     link = SlowLink(rtt_s=0.03)
     async with pool_via_link(link, responding_stub()) as pool:
@@ -72,6 +75,7 @@ async def test_queued_requests_do_not_time_out_while_the_broker_keeps_responding
         assert link.counts()["TCP"] == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [60_000, 600_000], ids=["small", "below-the-low-water-mark"])
 async def test_request_does_not_time_out_while_its_response_is_still_arriving(size: int) -> None:
     async with pool_via_link(
@@ -82,6 +86,7 @@ async def test_request_does_not_time_out_while_its_response_is_still_arriving(si
         assert len(response) == size
 
 
+@pytest.mark.slow
 async def test_request_eventually_times_out_if_its_response_arrives_too_slowly(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -92,6 +97,7 @@ async def test_request_eventually_times_out_if_its_response_arrives_too_slowly(
             await read(pool)
 
 
+@pytest.mark.slow
 async def test_timeout_behind_a_more_patient_connection_attempt_counts_as_silence() -> None:
     link = SlowLink()
     async with pool_via_link(link, responding_stub()) as pool:
@@ -103,6 +109,7 @@ async def test_timeout_behind_a_more_patient_connection_attempt_counts_as_silenc
             patient.cancel()
 
 
+@pytest.mark.slow
 async def test_pool_tracks_how_long_a_broker_has_been_unresponsive() -> None:
     link = SlowLink()
     async with pool_via_link(link, responding_stub()) as pool:
@@ -121,6 +128,7 @@ async def test_pool_tracks_how_long_a_broker_has_been_unresponsive() -> None:
         assert pool.silence_s(1) == 0
 
 
+@pytest.mark.slow
 async def test_request_does_not_time_out_if_ktui_itself_stalls_for_longer_than_the_timeout() -> None:
     def after_a_pause(_: ReceivedRequest) -> bytes:
         time.sleep(SHORT_S + 3)  # The timeout grows with the measured round trip, which is longer under load.
@@ -130,6 +138,7 @@ async def test_request_does_not_time_out_if_ktui_itself_stalls_for_longer_than_t
         assert await read(pool) == b"yes"
 
 
+@pytest.mark.slow
 async def test_expiring_sasl_session_keeps_serving_requests_while_its_replacement_authenticates() -> None:
     stub = with_sasl(lifetime_ms=1_500)
     async with pool_via_link(SlowLink(0.01, login_s=0.3), stub, security=login("s3cret")) as pool:
@@ -140,6 +149,7 @@ async def test_expiring_sasl_session_keeps_serving_requests_while_its_replacemen
         assert 1 in order[order.index(2) :]
 
 
+@pytest.mark.slow
 async def test_steady_high_latency_does_not_trigger_a_connection_to_a_second_broker() -> None:
     link = SlowLink(rtt_s=0.1)
     async with pool_via_link(link, with_sasl(), with_sasl(), security=login("s3cret")) as pool:
@@ -148,6 +158,7 @@ async def test_steady_high_latency_does_not_trigger_a_connection_to_a_second_bro
         assert link.counts()["TCP"] == 2
 
 
+@pytest.mark.slow
 async def test_all_kinds_of_requests_use_one_tcp_connection_if_connection_sharing_is_on() -> None:
     link = SlowLink(rtt_s=0.1)
     async with pool_via_link(link, responding_stub()) as pool:
@@ -173,6 +184,7 @@ async def test_pool_opens_a_second_connection_if_a_hung_request_blocks_the_first
         held.cancel()
 
 
+@pytest.mark.slow
 async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -> None:
     link = SlowLink(rtt_s=0.3)
     stub = Stub(responses={METADATA: lambda each: each.tail[-1:]})
@@ -188,6 +200,7 @@ async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -
         assert (link.round_trips(), link.counts()["Metadata"]) == (3, 8)
 
 
+@pytest.mark.slow
 async def test_concurrent_reads_to_a_distant_broker_are_pipelined_in_one_round_trip() -> None:
     link = SlowLink(rtt_s=0.3)
     async with pool_via_link(link, responding_stub()) as pool:
@@ -198,6 +211,7 @@ async def test_concurrent_reads_to_a_distant_broker_are_pipelined_in_one_round_t
         assert (link.round_trips(), link.counts()) == (4, {"TCP": 1, "ApiVersions": 1, "Metadata": 6})
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("closing_at_once")
 async def test_zookeeper_backed_requests_are_not_pipelined_behind_a_hung_one_on_a_shared_connection() -> None:
     stub = Stub({METADATA: metadata_response(4, [], brokers=[(1, "one", 9092, None)])})
@@ -217,6 +231,7 @@ async def test_zookeeper_backed_requests_are_not_pipelined_behind_a_hung_one_on_
     assert (response, stub.keys().count(ApiKey.DESCRIBE_CONFIGS)) == (stub.responses[METADATA], 1)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("closing_at_once")
 async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_shared_connection() -> None:
     stub = Stub({METADATA: metadata_response(4, [], brokers=[(1, "one", 9092, None)])})
@@ -232,6 +247,7 @@ async def test_hung_find_coordinator_request_does_not_delay_other_reads_on_a_sha
         blocked.cancel()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("closing_at_once")
 async def test_cancelling_a_zookeeper_backed_request_does_not_close_its_connection() -> None:
     stub = Stub({METADATA: metadata_response(4, [], brokers=[(1, "one", 9092, None)])})
@@ -251,6 +267,7 @@ async def test_cancelling_a_zookeeper_backed_request_does_not_close_its_connecti
         assert [connection.is_open for _, connection in pool.guard._pending.values()] == [True]
 
 
+@pytest.mark.slow
 async def test_admin_requests_are_sent_one_at_a_time_on_a_shared_connection() -> None:
     link = SlowLink(rtt_s=0.02)
     async with pool_via_link(link, responding_stub()) as pool:
@@ -259,6 +276,7 @@ async def test_admin_requests_are_sent_one_at_a_time_on_a_shared_connection() ->
         assert link.round_trips() == 2 + 4
 
 
+@pytest.mark.slow
 async def test_requests_queued_for_a_shared_connection_do_not_time_out_during_slow_authentication() -> None:
     async with pool_via_link(
         SlowLink(rtt_s=0.1, login_s=4 * SHORT_S), with_sasl(), security=login("s3cret")
@@ -268,6 +286,7 @@ async def test_requests_queued_for_a_shared_connection_do_not_time_out_during_sl
         assert await asyncio.gather(*reads) == [b"yes"] * 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lane", [Lane.TAIL, Lane.FETCH])
 async def test_a_burst_of_reads_takes_one_round_trip(lane: Lane) -> None:
     link = SlowLink(rtt_s=0.3)

@@ -42,6 +42,7 @@ async def test_login_to_a_healthy_broker_succeeds_while_many_logins_wait_for_a_h
         assert all(task.cancel() for task in waiting)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("brokers", "lanes", "most"), [(1, len(Lane), 1), (24, 1, 9)])
 async def test_queued_logins_fail_without_being_attempted_if_earlier_logins_hang(
     brokers: int, lanes: int, most: int
@@ -59,6 +60,7 @@ async def test_queued_logins_fail_without_being_attempted_if_earlier_logins_hang
         await connect(cluster, healthy, Lane.BULK)
 
 
+@pytest.mark.slow
 async def test_revoked_password_is_tried_at_most_three_times_even_while_another_login_hangs() -> None:
     cluster = Cluster("old", brokers=12)
     hung, *healthy = cluster.nodes
@@ -74,6 +76,7 @@ async def test_revoked_password_is_tried_at_most_three_times_even_while_another_
         waiting.cancel()
 
 
+@pytest.mark.slow
 async def test_wrong_password_is_reported_even_if_the_rejection_takes_longer_than_the_timeout() -> None:
     stub = with_sasl()
     stub.responses[AUTHENTICATE] = verdict(58, "wrong password")

@@ -81,6 +81,7 @@ async def check_bits(cluster: SegmentCluster, log: SimulatedPartition, base: int
                 check(await READERS[name](cluster), log, damaged, (name, bit, cluster.looks_ahead))
 
 
+@pytest.mark.slow
 @every_place
 def test_every_reader_reports_a_sample_of_flipped_header_bits(base: int, monkeypatch) -> None:
     chance = random.Random(base)
@@ -99,6 +100,7 @@ def test_every_flipped_header_bit_is_reported(base: int, codec: int, monkeypatch
     )
 
 
+@pytest.mark.slow
 @pytest.mark.extended(only=["all"])
 @pytest.mark.parametrize(
     "bits", [[7 * 8, 7 * 8 + 3, 7 * 8 + 4, 9 * 8], UNCHECKED_BITS], ids=["sample", "all"]
@@ -121,10 +123,12 @@ def test_a_skipped_segment_with_a_compacted_end_is_reported(monkeypatch) -> None
     assert gaps == set(range(END - records))
 
 
+@pytest.mark.slow
 def test_a_segment_that_overlaps_the_previous_one_is_reported(monkeypatch) -> None:
     run_virtual(check_bits(*filled(segments=2), END, [7 * 8 + 3], lambda _: READERS), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["*-none-4096"])
 @pytest.mark.parametrize("size", [61, 512, 4096])
 @every_codec
@@ -142,6 +146,7 @@ def test_every_reader_delivers_both_sides_of_a_zeroed_block(
             check(run_virtual(read(cluster), monkeypatch), log, range(base, stop), (name, skipped))
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["*-20-none"])
 @every_codec
 @pytest.mark.parametrize("base", [10, 20, 110])
@@ -209,6 +214,7 @@ def test_a_scan_for_a_time_fails_only_if_damage_precedes_the_record(monkeypatch)
         inside.add_records(fetched)
 
 
+@pytest.mark.slow
 def test_a_lost_abort_marker_neither_reveals_aborted_records_nor_silently_hides_committed_ones(
     monkeypatch,
 ) -> None:
@@ -264,6 +270,7 @@ def test_a_read_that_starts_inside_a_shifted_batch_reports_it(
         assert [int(record.key) for record in records] == [*range(start, 40), *range(50, 80)]
 
 
+@pytest.mark.slow
 def test_a_broker_that_drops_each_fetch_of_a_segment_costs_only_the_rest(monkeypatch) -> None:
     cluster, _ = filled(segments=2)
     serve = cluster._records

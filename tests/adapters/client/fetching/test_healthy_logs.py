@@ -52,6 +52,7 @@ def write_history(log: SimulatedPartition, chance: random.Random, steps: int = 3
     return kinds
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["[0-2]"])
 @pytest.mark.parametrize("seed", range(40))
 def test_compaction_transactions_and_legacy_formats_are_never_damage(seed: int, monkeypatch) -> None:
@@ -114,6 +115,7 @@ def test_an_event_between_any_two_fetches_is_not_damage(fetches: int, event: str
     assert len(records) in ((20, 30) if event == "cleaning" else (30,))
 
 
+@pytest.mark.slow
 def test_partitions_share_their_probes(monkeypatch) -> None:
     one = with_holes()
     many = with_holes(partitions=20)
@@ -256,6 +258,7 @@ class DistantCluster(SegmentCluster):
         return records
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["stream", "count"])
 @pytest.mark.parametrize(("batches", "value_bytes", "hole"), [(30, 100, 10), (3, 8_000, 0)])
 def test_a_hole_between_segments_costs_one_round_trip_and_few_bytes(

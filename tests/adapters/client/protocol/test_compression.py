@@ -52,6 +52,7 @@ def test_estimated_decompressed_size_is_never_below_the_actual_size(codec: int) 
         assert max_decompressed_size(codec, memoryview(packed)) >= len(decompress(codec, memoryview(packed)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("codec", COMPRESS)
 def test_corrupt_data_never_decompresses_to_more_than_its_estimated_size(codec: int) -> None:
     chance = random.Random(100 + codec)
@@ -67,6 +68,7 @@ def test_corrupt_data_never_decompresses_to_more_than_its_estimated_size(codec: 
         assert len(found) <= max_decompressed_size(codec, memoryview(cut))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("codec", COMPRESS)
 def test_decompression_bomb_is_rejected_without_allocating_its_full_size(
     codec: int, monkeypatch: pytest.MonkeyPatch
@@ -100,6 +102,7 @@ def test_small_multi_member_gzip_is_fully_decompressed() -> None:
     assert decompress(1, memoryview(gzip.compress(b"a") + gzip.compress(b"b"))) == b"ab"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("magic", [1, 2])
 def test_batch_above_the_decompression_limit_is_skipped_with_an_error(
     magic: int, monkeypatch: pytest.MonkeyPatch

@@ -109,6 +109,7 @@ def test_fetch_response_written_by_kio_is_decoded(version: int) -> None:
             assert part.diverged_at == (diverged["end_offset"] if diverged else -1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", [4, 11, 12, 16])
 def test_corrupted_fetch_response_never_yields_record_positions_outside_the_response(version: int) -> None:
     chance = random.Random(version)

@@ -64,6 +64,7 @@ def number(text: str | None) -> int | None:
     return int(text) if text is not None and text.lstrip("-").isdigit() else None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", VERSIONS)
 async def test_topic_settings_are_decoded_as_kio_decodes_them(version: int) -> None:
     rng = random.Random(version)
@@ -102,6 +103,7 @@ async def test_reading_topic_configs_fails_if_the_broker_does_not_support_descri
         await fetch_topic_settings(scripted(3, 1), ["a"], TOPIC_NAMES)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", VERSIONS)
 def test_describe_configs_response_cut_off_at_any_byte_is_a_protocol_error(version: int) -> None:
     data = response(32, version, {"results": [topic_result(name, "1", "2", "3", "delete") for name in "abc"]})
@@ -111,6 +113,7 @@ def test_describe_configs_response_cut_off_at_any_byte_is_a_protocol_error(versi
     assert decode_response(version, data + b"\0") == decode_response(version, data)
 
 
+@pytest.mark.slow
 def test_decoding_500_identical_topic_configs_takes_few_function_calls_per_topic() -> None:
     topics = [topic_result(f"topic-{number}", "2", "604800000", "-1", "delete") for number in range(500)]
     data = response(32, LATEST, {"results": topics})

@@ -80,6 +80,7 @@ def fill_randomly(log: SimulatedPartition, rng: random.Random) -> None:
     log.log_start = rng.choice([0, rng.randint(0, log.high_watermark)])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 async def test_offset_lookup_by_time_matches_a_full_log_scan(cluster: TwoBrokerCluster, seed: int) -> None:
     rng = random.Random(seed)
@@ -113,6 +114,7 @@ async def test_lookup_by_a_negative_time_returns_the_first_record(cluster: TwoBr
     assert await find(new_lookup(cluster), -1) == (2, 300)
 
 
+@pytest.mark.slow
 async def test_time_lookup_skips_an_empty_batch_without_scanning_the_whole_log(
     cluster: TwoBrokerCluster,
 ) -> None:
@@ -182,6 +184,7 @@ async def test_approximate_time_lookup_scans_only_a_limited_number_of_partitions
     assert results["orders", 2] is NoRecord.OLDER_RECORD
 
 
+@pytest.mark.slow
 async def test_time_lookup_in_a_large_log_gives_up_if_a_deleted_record_had_a_future_timestamp(
     cluster: TwoBrokerCluster,
 ) -> None:

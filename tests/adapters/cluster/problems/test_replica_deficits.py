@@ -33,6 +33,7 @@ def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     return calls
 
 
+@pytest.mark.slow
 def test_under_replicated_partitions_are_recounted_only_where_topics_changed(counted: list[int]) -> None:
     seen = without_broker_2(large(1_000, 2))
     watch = ProblemDetector()
@@ -63,6 +64,7 @@ def test_down_broker_check_is_not_rerun_if_only_the_quorum_state_changes(
     assert len(judged) == 2
 
 
+@pytest.mark.slow
 def test_missing_replicas_are_counted_in_full_after_an_earlier_count_failed_midway(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

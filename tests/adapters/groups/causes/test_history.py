@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ktui.adapters.groups.causes.churn import WINDOW_S, flapping_members
 from ktui.adapters.groups.causes.facts import OffsetMove, PartitionFacts
 from ktui.adapters.groups.causes.history import HISTORY_WINDOW_S, GroupPartitionHistory, MemberHistory
@@ -31,6 +33,7 @@ def test_commit_history_combines_the_offsets_log_with_polled_commits_and_omits_r
     assert part.moves == [OffsetMove(1.0, 3), OffsetMove(3.0, 4), OffsetMove(11.0, 6)]
 
 
+@pytest.mark.slow
 def test_old_commits_and_end_offsets_are_discarded_during_a_day_of_polling() -> None:
     part = GroupPartitionHistory(0.0)
     for at in range(0, 86_400, 2):

@@ -85,6 +85,7 @@ async def test_absence_of_the_group_is_confirmed_once_and_not_at_every_poll() ->
         await pool.close()
 
 
+@pytest.mark.slow
 async def test_purging_consumed_records_is_not_diagnosed_as_record_loss(monkeypatch: Any) -> None:
     monkeypatch.setattr(coordinators, "START", COMMITTED + 3)
     assert [str(one.cause) for one in diagnose_lag(await poll_group(Purging(["g"])))] == ["no-members"]

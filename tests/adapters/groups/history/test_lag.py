@@ -80,6 +80,7 @@ async def history(
     return result, made[0].lookups
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("partitions", [100, 1_000, 10_000])
 async def test_lag_history_of_a_large_group_needs_a_bounded_number_of_offset_lookups(
     monkeypatch: pytest.MonkeyPatch, partitions: int
@@ -92,6 +93,7 @@ async def test_lag_history_of_a_large_group_needs_a_bounded_number_of_offset_loo
     assert abs(behind.ended_ms - LATE_TO_MS - module.GRACE_MS) < 60_000
 
 
+@pytest.mark.slow
 async def test_group_history_finds_the_start_of_lag_with_few_lookups(monkeypatch: pytest.MonkeyPatch) -> None:
     """The problem list shows the same time as the history."""
     healthy, _ = await history(monkeypatch, 100)

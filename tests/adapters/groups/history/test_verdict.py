@@ -66,6 +66,7 @@ async def verdict(
     return "\n".join(history_lines(history, 100))
 
 
+@pytest.mark.slow
 async def test_history_says_that_the_group_kept_up_if_its_lag_stayed_low(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -80,6 +81,7 @@ async def test_group_history_is_inconclusive_with_only_seconds_of_data(
     assert "▲ only 8s of history" in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("records", "commits", "start", "lag", "reason"),
     [
@@ -104,12 +106,14 @@ async def test_group_history_explains_why_the_current_status_is_unknown(
     assert reason in text
 
 
+@pytest.mark.slow
 async def test_history_says_that_the_group_has_no_members_even_if_its_lag_is_low(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     assert (await verdict(monkeypatch, [*READ, 1], has_members=False)).startswith("No members, lag 1 ")
 
 
+@pytest.mark.slow
 async def test_history_does_not_vouch_for_partitions_without_a_commit(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -118,6 +122,7 @@ async def test_history_does_not_vouch_for_partitions_without_a_commit(
     assert "2 partitions" in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [80, None])
 async def test_chart_is_ascii_on_a_terminal_without_utf8(width, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ktui.tui.cli.groups.history.output_width", lambda: width)

@@ -55,6 +55,7 @@ def apply_events(events: list[ClusterEvent], topics: dict[str, TopicState]) -> N
             topics.update({state.name: state for state in event.topics})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", seeds(8))
 def test_metadata_log_events_match_the_reference_implementation_after_every_batch(seed: int) -> None:
     work = Workload(seed)
@@ -82,6 +83,7 @@ def test_metadata_log_events_match_the_reference_implementation_after_every_batc
     assert not image.state.unreadable
 
 
+@pytest.mark.slow
 def test_metadata_snapshot_gives_the_same_state_however_it_is_split_into_batches() -> None:
     work = Workload(99)
     records = [*work.registrations(), *(one for _ in range(40) for one in work.topic())]
@@ -144,6 +146,7 @@ def _value(batch: bytes, reader: ReferenceReader, end: int) -> bytes:
     return value
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", seeds(4))
 def test_corrupt_metadata_records_are_counted_and_never_yield_a_wrong_partition(seed: int) -> None:
     """Bytes inside a batch are changed and its checksum is recomputed."""
@@ -171,6 +174,7 @@ def test_corrupt_metadata_records_are_counted_and_never_yield_a_wrong_partition(
         assert image.state.malformed + image.state.unreadable.total() == unreadable
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", seeds(4))
 def test_randomly_corrupted_metadata_log_yields_only_its_intact_batches(seed: int) -> None:
     rng = random.Random(seed)

@@ -30,6 +30,7 @@ def decoded(*records: Record) -> list[MetadataChange]:
     return run_steps_sync(decode_metadata_batch(next(iter_log_batches(batch_of(records)))))
 
 
+@pytest.mark.slow
 def test_many_metadata_log_partition_changes_are_bulk_decoded_in_order() -> None:
     shapes: tuple[dict[str, Any], ...] = (
         {"isr": [1, 2]}, {"isr": [1, 2], "leader": 1}, {"leader": -1}, {"isr": [3], "elr": [1, 2]}, {"isr": []},

@@ -39,6 +39,7 @@ def decoded(records: Sequence[Record]) -> list[MetadataChange]:
     return run_steps_sync(decode_metadata_batch(next(iter_log_batches(batch_of(records)))))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", [0, 1, 2])
 def test_partition_records_with_mixed_isr_sizes_are_bulk_decoded(version: int) -> None:
     rng = random.Random(version)
@@ -93,6 +94,7 @@ def test_adjacent_partition_records_of_two_topics_are_decoded_with_the_right_top
     )
 
 
+@pytest.mark.slow
 def test_partition_records_with_different_replication_factors_are_bulk_decoded() -> None:
     records = [record for number in range(300) for record in topic_of(number, [3] * 4, 2)]
     short = [

@@ -58,6 +58,7 @@ class Cluster(FakeLogs):
         return await self.read()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 def test_traffic_history_matches_the_actual_record_counts_at_any_resolution(run: Run, seed: int) -> None:
     rng = random.Random(seed)
@@ -139,6 +140,7 @@ def test_traffic_history_is_not_loaded_automatically_if_the_topic_may_use_tiered
     assert (counts(series), series.doubts) == ([2] * 8, Doubt.NONE if configs else Doubt.UNKNOWN_CONFIG)
 
 
+@pytest.mark.slow
 def test_automatically_loaded_traffic_history_is_coarser_if_it_would_need_too_many_lookups(run: Run) -> None:
     cluster = Cluster(*[steady()] * 900)
     series = run(cluster.read(is_automatic=True))
@@ -157,6 +159,7 @@ def test_automatic_loading_of_traffic_history_skips_slow_or_unresponsive_brokers
     assert (counts(series), series.doubts) == ([2] * 8, Doubt.UNREAD)
 
 
+@pytest.mark.slow
 def test_traffic_history_is_read_from_a_slow_broker_in_small_paced_requests(run: Run) -> None:
     cluster = Cluster(*[steady()] * 60)
     cluster.delays_s[2] = 0.5
@@ -203,6 +206,7 @@ def test_traffic_history_is_unknown_if_an_active_topic_has_only_old_timestamps(r
     assert not run(Cluster([1_000], steady()).read(active_topics={"orders"})).doubts
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("round_trip_s", [0, 0.3])
 @pytest.mark.parametrize("lookup_s", [0.002, 0.02])
 def test_automatic_queries_cost_each_broker_half_a_second_at_any_distance(

@@ -30,6 +30,7 @@ def poller_for(brokers: int = 1, voter: int = 101, **config: Any) -> tuple[Any, 
     return poller, readings
 
 
+@pytest.mark.slow
 async def test_next_metrics_scrape_is_postponed_after_a_slow_scrape(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

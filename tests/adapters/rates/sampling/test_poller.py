@@ -160,6 +160,7 @@ async def test_rate_sampling_picks_up_new_topics_and_drops_deleted_topics() -> N
         assert view.per_s(CLUSTER)
 
 
+@pytest.mark.slow
 async def test_only_active_and_on_screen_topics_are_sampled_in_every_poll_on_a_large_cluster() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
@@ -189,6 +190,7 @@ async def test_only_active_and_on_screen_topics_are_sampled_in_every_poll_on_a_l
         }
 
 
+@pytest.mark.slow
 async def test_rate_history_of_a_topic_is_unchanged_after_the_topic_leaves_the_screen(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -213,6 +215,7 @@ async def test_rate_history_of_a_topic_is_unchanged_after_the_topic_leaves_the_s
         assert view.spark("t00007", 9)[:5] == before
 
 
+@pytest.mark.slow
 async def test_unchanged_offset_responses_are_not_decoded(monkeypatch: pytest.MonkeyPatch) -> None:
     read = list[int]()
 
@@ -272,6 +275,7 @@ async def test_offset_requests_for_idle_topics_are_reused_until_a_topic_is_added
         assert cluster.leaders.request_counts["zz", 0]
 
 
+@pytest.mark.slow
 async def test_rate_of_an_idle_topic_becomes_unknown_when_its_leader_stops() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
@@ -287,6 +291,7 @@ async def test_rate_of_an_idle_topic_becomes_unknown_when_its_leader_stops() -> 
         assert view.per_s("t00000") == 0
 
 
+@pytest.mark.slow
 async def test_rate_sampling_stays_within_its_bandwidth_budget_on_a_large_cluster() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics, budget=5_000) as cluster:
@@ -390,6 +395,7 @@ async def test_no_sampling_failure_is_reported_when_topics_load_before_brokers()
         assert cluster.leaders.emitted.reasons("throughput") == []
 
 
+@pytest.mark.slow
 async def test_idle_topics_are_not_polled_while_the_bandwidth_budget_is_exceeded() -> None:
     async with watched(*(topic(f"t{n}", (1,)) for n in range(MANY)), budget=10_000) as cluster:
         await cluster.tick()

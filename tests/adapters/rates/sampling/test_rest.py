@@ -27,6 +27,8 @@ from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.sampling.leaders import topic, watched
 from tests.support.patience import PATIENCE_S
 
+pytestmark = pytest.mark.slow
+
 MANY = SMALL_CLUSTER_PARTITIONS + 50
 
 

@@ -53,6 +53,7 @@ def counted_keys(player: Player) -> list[str]:
     return [each.key for each in problems.counted_problems if each.subject.group or each.subject.connector]
 
 
+@pytest.mark.slow
 def test_seeking_in_a_replay_restores_the_groups_connectors_and_problems_at_the_target_time(
     tmp_path: Path,
 ) -> None:
@@ -84,6 +85,7 @@ def test_seeking_in_a_replay_restores_the_groups_connectors_and_problems_at_the_
     assert {ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED} <= kinds
 
 
+@pytest.mark.slow
 def test_seeking_restores_groups_and_connectors_without_replaying_earlier_events(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -125,6 +127,7 @@ def test_ignored_problems_stay_ignored_in_a_replay(tmp_path: Path) -> None:
     assert counted_keys(Player(Recording(tmp_path / "r"))) == ["group-stuck:reports"]
 
 
+@pytest.mark.slow
 def test_replay_can_jump_to_group_and_connector_problems(tmp_path: Path) -> None:
     incident(tmp_path / "r")
     player = Player(Recording(tmp_path / "r"))
@@ -199,6 +202,7 @@ def test_replayed_health_is_unknown_if_the_recording_has_an_unrecognized_problem
     assert (played.problems, played.not_known, played.is_healthy) == ((), (UNREADABLE,), False)
 
 
+@pytest.mark.slow
 def test_recording_from_the_first_ktui_release_replays_without_groups_connectors_or_problems() -> None:
     player = Player(Recording(FIRST_RELEASE))
     player.seek(player.tape.ends_at)
@@ -207,6 +211,7 @@ def test_recording_from_the_first_ktui_release_replays_without_groups_connectors
     assert player.shown.problems() is None
 
 
+@pytest.mark.slow
 def test_recorder_throttles_consumer_group_updates_but_records_a_stuck_group_at_once() -> None:
     pacer = GroupPacer()
     made = group("any", BEGAN, partitions=99)

@@ -59,6 +59,7 @@ def gaps(player: Player) -> list[str | None]:
     ]
 
 
+@pytest.mark.slow
 def test_hourly_recording_files_replay_as_one_recording(tmp_path: Path) -> None:
     cluster = cluster_in(tmp_path, MIDNIGHT - 10)
     for has_failed in (False, True):
@@ -76,6 +77,7 @@ def test_hourly_recording_files_replay_as_one_recording(tmp_path: Path) -> None:
     assert comparable(alone.shown.groups()) == comparable(dict(cluster.lived)[MIDNIGHT].groups)
 
 
+@pytest.mark.slow
 def test_recording_files_are_deleted_after_two_weeks_by_default(tmp_path: Path) -> None:
     others = [
         tmp_path / name for name in ("incident.ktui", "20200101T000000Z.ktui.saved", "20209999T000000Z.ktui")
@@ -91,6 +93,7 @@ def test_recording_files_are_deleted_after_two_weeks_by_default(tmp_path: Path) 
     assert all(other.read_text() == "mine" for other in others)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_restarted", [False, True])
 def test_recordings_do_not_expire_early_when_the_clock_jumps_weeks_ahead(
     tmp_path: Path, is_restarted: bool
@@ -110,6 +113,7 @@ def test_recordings_do_not_expire_early_when_the_clock_jumps_weeks_ahead(
     assert not set(before) & set(names(tmp_path))
 
 
+@pytest.mark.slow
 def test_oldest_recordings_are_deleted_to_keep_the_directory_within_its_size_limit(tmp_path: Path) -> None:
     limit = 100_000
     cluster = cluster_in(tmp_path, keeping=RecordingRetention(bytes=limit))
@@ -123,6 +127,7 @@ def test_oldest_recordings_are_deleted_to_keep_the_directory_within_its_size_lim
     assert (tape.begins_at > MIDNIGHT, tape.ends_at, tape.damage) == (True, cluster.lived[-1][0], None)
 
 
+@pytest.mark.slow
 def test_replay_ends_at_the_last_complete_write_if_the_newest_recording_file_is_cut_short(
     tmp_path: Path,
 ) -> None:

@@ -45,6 +45,7 @@ def profile(tmp_path: Path) -> Iterator[Profile]:
     command.shared_process(commands[0]).stop()
 
 
+@pytest.mark.slow
 async def test_decoder_command_is_started_only_once_for_searching_and_displaying_records(
     profile: Profile,
 ) -> None:
@@ -107,6 +108,7 @@ for number, line in enumerate(sys.stdin):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("count", "log_at"), [(1, 0), (4, 0), (4, 2), (4, 3)])
 async def test_records_are_shown_undecoded_if_the_decoder_command_prints_an_extra_json_line(
     profile: Profile, count: int, log_at: int
@@ -152,6 +154,7 @@ def decode_batches(target: ConnectionConfig, *batches: str) -> tuple[list[str | 
     return list(outputs[-1].values()), process.failure(quotes_stderr=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reads_ahead", [False, True])
 @pytest.mark.parametrize(
     ("values", "logs"), [("x12y", "number == 1"), ("1xy", "number == 0"), ("12", "True")]
@@ -168,6 +171,7 @@ def test_extra_line_from_the_decoder_command_is_an_error_even_among_identical_re
     assert all(output in (None, value.strip("xy")) for value, output in zip(values, outputs, strict=True))
 
 
+@pytest.mark.slow
 def test_extra_line_from_the_decoder_command_is_an_error_even_if_the_real_result_is_delayed(
     profile: Profile,
 ) -> None:
@@ -178,6 +182,7 @@ def test_extra_line_from_the_decoder_command_is_an_error_even_if_the_real_result
     assert outputs == [None, None]
 
 
+@pytest.mark.slow
 def test_stray_log_line_is_detected_even_if_the_decoder_command_is_nondeterministic(profile: Profile) -> None:
     body = "text == '2' and log(); time.sleep(0.03); print([int(text), number], flush=True)"
     outputs, failure = decode_batches(profile(LOOP.format(lines="sys.stdin", body=body)), "0", "1234")
@@ -185,6 +190,7 @@ def test_stray_log_line_is_detected_even_if_the_decoder_command_is_nondeterminis
     assert all(output is None or json.loads(output)[0] == n for n, output in enumerate(outputs, 1))
 
 
+@pytest.mark.slow
 def test_values_already_decoded_are_kept_when_the_decoder_command_crashes(profile: Profile) -> None:
     script = LOOP.format(lines="sys.stdin", body="print(int(text), flush=True)")
     outputs, failure = decode_batches(profile(script), "12x3")
@@ -192,6 +198,7 @@ def test_values_already_decoded_are_kept_when_the_decoder_command_crashes(profil
     assert "status 1 (ValueError" in str(failure)
 
 
+@pytest.mark.slow
 def test_all_output_is_discarded_if_the_decoder_command_crashes_after_a_stray_log_line(
     profile: Profile,
 ) -> None:

@@ -145,6 +145,7 @@ async def test_protobuf_with_imports_and_nested_messages_is_decoded(stub: StubRe
     assert (await reader.read(framed(5, b"\x02\x02"))).text == '{"order_id":"0","items":[]}'
 
 
+@pytest.mark.slow
 async def test_protobuf_is_decoded_if_the_registry_returns_proto_source_instead_of_a_descriptor(
     stub: StubRegistry,
 ) -> None:
@@ -219,6 +220,7 @@ async def test_record_is_shown_raw_with_the_reason_if_the_registry_returns_an_er
     assert await Reader(stub).read(framed(8, b"{}")) == DecodedText("\0\0\0\0\x08{}", TextForm.TEXT, note)
 
 
+@pytest.mark.slow
 async def test_schema_lookup_gives_up_on_circular_references_after_100_references(stub: StubRegistry) -> None:
     again = {"schema": "{}", "references": [{"name": "a", "subject": "s", "version": 1}]}
     stub.responses.update({"/schemas/ids/8": again, "/subjects/s/versions/1": again})

@@ -72,6 +72,7 @@ def test_record_mask_applies_under_every_decoding_format(form: DataFormat, path:
         assert "secret" not in json.dumps(document) + text_line(each, None, decoder)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("codec", ["gzip", "zstd"])
 def test_value_decompression_is_limited_to_1_mib_for_previews_and_16_mib_for_whole_records(
     codec: str,
@@ -84,6 +85,7 @@ def test_value_decompression_is_limited_to_1_mib_for_previews_and_16_mib_for_who
     assert "16 MiB" in AUTO.for_whole_records().read(too_large, "t", RecordPart.VALUE).note
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", DataFormat)
 def test_corrupt_record_is_exported_as_valid_json_in_every_decoding_format(form: DataFormat) -> None:
     chance = Random(str(form))
@@ -95,6 +97,7 @@ def test_corrupt_record_is_exported_as_valid_json_in_every_decoding_format(form:
         assert json.loads(json_line(each, decoder))["size"] == each.size
 
 
+@pytest.mark.slow
 async def test_key_that_looks_like_a_schema_id_is_decoded_as_a_number_if_the_format_is_int64() -> None:
     schema = {"type": "record", "name": "Scan", "fields": [{"name": "body", "type": "string"}]}
     each = record(0, (987_654_321).to_bytes(8), framed(1, avro(schema, {"body": "x" * (2 << 20)})))

@@ -77,6 +77,7 @@ def test_transaction_status_is_decoded_as_a_name() -> None:
     assert (document["producerId"], document["transactionStatus"]) == (4, "Ongoing")
 
 
+@pytest.mark.slow
 def test_unrecognized_internal_records_are_shown_raw() -> None:
     """Covers other topics, newer record types, tombstones and foreign bytes."""
     chance = random.Random(7)

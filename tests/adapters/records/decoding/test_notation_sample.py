@@ -29,6 +29,7 @@ def notations(keys, **options):
     return {each.format_name for each in readings(keys, **options)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("window", [b"", WINDOW])
 def test_pairs_of_numbers_are_all_hexadecimal(window):
     chance = Random(1)

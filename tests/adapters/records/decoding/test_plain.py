@@ -76,6 +76,7 @@ def test_hex_view_of_a_record_matches_hexdump() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_indenting_json_changes_only_whitespace() -> None:
     chance = random.Random(8)
     for _ in range(2_000):

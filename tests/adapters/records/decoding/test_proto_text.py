@@ -60,6 +60,7 @@ def pool_of(text: str) -> Any:
     return pool
 
 
+@pytest.mark.slow
 def test_proto_parser_builds_a_descriptor_for_every_kind_of_field() -> None:
     pool = pool_of(EVERYTHING)
     out = pool.FindMessageTypeByName("a.b.Out")
@@ -84,6 +85,7 @@ def test_proto_parser_builds_a_descriptor_for_every_kind_of_field() -> None:
     assert pool.FindExtensionByName("a.b.Holder.inside").number == 150
 
 
+@pytest.mark.slow
 def test_protobuf_message_round_trips_through_a_parsed_schema() -> None:
     pool = pool_of(EVERYTHING)
     message = message_factory.GetMessageClass(pool.FindMessageTypeByName("a.b.Out"))
@@ -132,6 +134,7 @@ def test_invalid_proto_text_raises_value_error_and_prints_nothing(
     assert capfd.readouterr() == ("", "")
 
 
+@pytest.mark.slow
 def test_corrupt_proto_text_either_parses_or_raises_value_error(capfd: pytest.CaptureFixture[str]) -> None:
     chance = random.Random(4)
     for _ in sweep(range(60), one_in=3):

@@ -86,6 +86,7 @@ async def test_record_stays_undecoded_if_the_schema_lookup_by_subject_returns_50
         assert (reading.is_by_schema, reading.note) == (False, "the registry returned HTTP 503")
 
 
+@pytest.mark.slow
 async def test_registry_lookups_for_a_topic_stop_after_twenty_unknown_schema_ids() -> None:
     """Custom formats and numbers can look like schema IDs. Other topics are still looked up."""
     with StubRegistry() as stub:

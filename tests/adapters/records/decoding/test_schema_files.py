@@ -63,6 +63,7 @@ async def test_an_avro_type_is_resolved_from_a_sibling_file(tmp_path: Path, besi
     assert await read_again(file, before=b"\0\0\0\0\x07") == expected
 
 
+@pytest.mark.slow
 async def test_proto_imports_are_resolved_from_the_parent_directory(tmp_path: Path) -> None:
     for directory in ("shop", "shared"):
         (tmp_path / directory).mkdir()

@@ -49,6 +49,7 @@ def context(headers: Any) -> SerializationContext:
     return SerializationContext("orders", MessageField.VALUE, headers)
 
 
+@pytest.mark.slow
 def test_confluent_deserializer_reads_the_schema_id_header_that_ktui_writes(
     stub: StubRegistry, client: SchemaRegistryClient
 ) -> None:
@@ -61,6 +62,7 @@ def test_confluent_deserializer_reads_the_schema_id_header_that_ktui_writes(
     assert read(record.value, context([*record.headers])) == {"name": "long enough"}
 
 
+@pytest.mark.slow
 async def test_ktui_reads_the_schema_id_header_that_the_confluent_serializer_writes(
     stub: StubRegistry, client: SchemaRegistryClient
 ) -> None:

@@ -40,6 +40,7 @@ def schema(text: str = TEXT, message: str | None = None) -> Schema:
     )
 
 
+@pytest.mark.slow
 def test_decoded_protobuf_round_trips_through_the_encoder() -> None:
     content = {
         "order_id": "9223372036854775807", "items": [{"sku": "ü", "price": 0.1}],

@@ -11,6 +11,7 @@ from ktui.adapters.records.filters.needles import find_last, is_surely_absent
 from tests.support.sweeps import sweep
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["bytes"])
 @pytest.mark.parametrize("kind", [bytes, bytearray])
 def test_native_reverse_byte_search_gives_the_same_result_as_python_rfind(kind: type[bytes]) -> None:

@@ -42,6 +42,7 @@ PIECES = [*"abc", "ab", ".", "[ab]", "[^a]", r"\d", r"\w", r"\.", "(ab)", "(a|b)
           r"\x61", r"\u0062", r"\143", "(?:a)", "|", "b{0,2}", "c??", "a+?", "[a\\]b]", "[]a]"]  # fmt: skip
 
 
+@pytest.mark.slow
 def test_substring_extracted_from_a_regex_occurs_in_every_match() -> None:
     chance = random.Random(7)
     matched = 0

@@ -39,6 +39,7 @@ def test_key_counts_stay_within_the_reported_error_margin_at_the_memory_limit(pa
     assert all(0 <= count - found.get(key, 0) <= counter.max_error for key, count in truth.items())
 
 
+@pytest.mark.slow
 def test_distinct_key_count_is_exact_up_to_the_capacity_and_then_estimated() -> None:
     counter = DistinctCounter(capacity=4_000)
     for _ in range(2):

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import random
 
+import pytest
+
 from ktui.adapters.records.key_stats.sample_ranges import MAX_PARTITIONS, plan_ranges
 
 
+@pytest.mark.slow
 def test_sampled_offset_ranges_stay_within_bounds_and_never_overlap() -> None:
     generator = random.Random(2)
     for _ in range(200):

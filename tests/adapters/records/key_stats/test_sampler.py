@@ -82,6 +82,7 @@ def numbered(count: int, prefix: bytes = b"k") -> list[bytes]:
     return [b"%s%d" % (prefix, number) for number in range(count)]
 
 
+@pytest.mark.slow
 def test_share_of_a_hot_key_is_estimated_accurately_from_a_small_sample(
     cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
@@ -98,6 +99,7 @@ def test_share_of_a_hot_key_is_estimated_accurately_from_a_small_sample(
     assert "hot" not in stats.explanation
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "partitions", "cause"),
     [
@@ -120,6 +122,7 @@ def test_key_sampling_identifies_the_cause_of_skew_from_the_key_distribution(
     assert (stats.advice is None) == (cause in (None, SkewCause.NONE))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "cause"),
     [([None] * 900, SkewCause.NO_KEYS), (numbered(900), SkewCause.OTHER)],
@@ -132,6 +135,7 @@ def test_skew_is_not_blamed_on_a_hot_key_if_a_producer_sends_all_keys_to_one_par
     assert sample().cause is cause
 
 
+@pytest.mark.slow
 def test_share_of_a_key_is_not_inflated_by_a_burst_at_the_end_of_the_log(
     cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
@@ -139,6 +143,7 @@ def test_share_of_a_key_is_not_inflated_by_a_burst_at_the_end_of_the_log(
     assert sample(records=500).keys[0].share == pytest.approx(0.1, abs=0.02)
 
 
+@pytest.mark.slow
 def test_key_statistics_weight_each_partition_by_its_number_of_records(
     cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
@@ -157,6 +162,7 @@ def test_key_statistics_weight_each_partition_by_its_number_of_records(
     assert (stats.max_message_bytes, stats.is_compacted) == (None, None)
 
 
+@pytest.mark.slow
 def test_share_of_a_key_with_large_records_stays_accurate_when_sampling_hits_the_byte_limit(
     cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
@@ -185,6 +191,7 @@ def record_responses(cluster: TwoBrokerCluster, monkeypatch: pytest.MonkeyPatch)
     return record_sets
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("records", [3_000, 600], ids=["all", "part"])
 @pytest.mark.parametrize("per_batch", [5, 40, 170, 1_000])
 def test_key_sampling_fetches_no_batch_twice(
@@ -223,6 +230,7 @@ def test_key_statistics_exclude_transaction_markers_and_aborted_records(
     assert shares == pytest.approx({b"plain": 0.75, b"committed": 0.25})
 
 
+@pytest.mark.slow
 def test_key_sampling_falls_back_to_old_records_only_if_there_are_no_recent_ones(
     cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
@@ -240,6 +248,7 @@ def test_key_sampling_uses_no_time_window_if_record_timestamps_are_in_the_future
     assert sample(age_s=-86_400).window_s is None
 
 
+@pytest.mark.slow
 def test_keys_that_survive_compaction_are_not_reported_as_hot(
     cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
@@ -252,6 +261,7 @@ def test_keys_that_survive_compaction_are_not_reported_as_hot(
     assert "Compaction" in stats.explanation
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", ["compact", None])
 def test_cause_of_skew_is_unknown_if_the_busiest_partition_was_just_compacted(
     policy: str | None, cluster: TwoBrokerCluster, sample: Sample
@@ -280,6 +290,7 @@ def test_share_of_a_key_is_not_inflated_if_a_hanging_transaction_blocks_most_of_
     assert stats.coverage == pytest.approx(130 / 3_000)
 
 
+@pytest.mark.slow
 def test_small_open_transaction_does_not_prevent_hot_key_detection(
     cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
@@ -377,6 +388,7 @@ def test_key_sampling_fails_after_one_fetch_if_a_permission_is_missing(
     assert len(cluster.fetches) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", ["compact", "delete"])
 def test_key_salting_is_not_advised_for_a_compacted_topic(
     cluster: TwoBrokerCluster, sample: Sample, policy: str

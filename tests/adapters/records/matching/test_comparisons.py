@@ -93,6 +93,7 @@ def uncompared(run: TailContext) -> int:
     return sum(map(int, re.findall(r"(\d+) values? could not be compared", " ".join(run.view().hints))))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 async def test_filters_over_mixed_values_agree_with_the_reference(
     seed: int, monkeypatch: pytest.MonkeyPatch
@@ -122,6 +123,7 @@ async def test_filters_over_mixed_values_agree_with_the_reference(
         )
 
 
+@pytest.mark.slow
 async def test_avro_and_protobuf_times_are_compared_as_instants() -> None:
     def schema(kind: object) -> dict[str, object]:
         return {"type": "record", "name": "Event", "fields": [{"name": "at", "type": kind}]}

@@ -22,6 +22,7 @@ def test_every_record_format_has_a_test_data_generator() -> None:
     assert {name.split()[0] for name in WRITERS} == set(DataFormat) - {DataFormat.AUTO}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_detected", [True, False])
 @pytest.mark.parametrize("name", WRITERS)
 async def test_searching_for_the_displayed_text_of_a_record_finds_that_record(

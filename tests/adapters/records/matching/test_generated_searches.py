@@ -21,6 +21,8 @@ from tests.support.searches import key_option, offsets, search_with
 from tests.support.seeds import chosen_seed
 from tests.tui.scripted_tail import record
 
+pytestmark = pytest.mark.slow
+
 SEED = chosen_seed()
 SIZES = [2 * len(WRAPPERS), pytest.param(500, marks=pytest.mark.extended)]
 """The numbers of topics. Each has ten searches, and up to three more if its keys are binary."""

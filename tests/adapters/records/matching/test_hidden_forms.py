@@ -100,6 +100,7 @@ def test_json_keeps_the_hexadecimal_form_of_a_readable_key():
     assert decoded == {"key": f"0x{ORDERS[0].key.hex()}", "key_format": "hex"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [16, 20, 32])
 @pytest.mark.parametrize("has_registry", [False, True])
 async def test_hash_that_starts_like_a_schema_id_leaves_a_search_complete(size, has_registry, stub):
@@ -114,6 +115,7 @@ async def test_hash_that_starts_like_a_schema_id_leaves_a_search_complete(size, 
     assert len(stub.received) == requests
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "form"), [(4, TextForm.INT32), (16, TextForm.UUID), (20, TextForm.HEX)])
 def test_random_keys_are_hardly_ever_taken_for_binary_text(size, form):
     chance = Random(size)
@@ -123,6 +125,7 @@ def test_random_keys_are_hardly_ever_taken_for_binary_text(size, form):
     assert names.count(form) > 1_900
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["key.id=65a1", '{"id":"65a1"}', 'key.id["$oid"]=65a1', "key^=65a1"])
 async def test_field_of_a_mongodb_key_is_found_by_its_value(text):
     keys = [json.dumps({"id": json.dumps({"$oid": each})}).encode() for each in ("65a0", "65a1")]
@@ -141,11 +144,13 @@ async def test_short_protobuf_key_is_not_searched_as_the_long_of_its_bytes():
     assert offsets(await search(f"key*={str(int.from_bytes(key))[:4]}", [record(0, key)])) == []
 
 
+@pytest.mark.slow
 async def test_composite_binary_keys_are_not_taken_for_hashes():
     records = [record(n, Random(n).randbytes(16) + (1_000 + n).to_bytes(4)) for n in range(30)]
     assert (await search("key=1007", records)).view().has_undecoded
 
 
+@pytest.mark.slow
 async def test_dotnet_guid_is_found_by_its_displayed_start():
     keys = [UUID(int=Random(n).getrandbits(128), version=4).bytes_le for n in range(30)]
     assert offsets(
@@ -164,6 +169,7 @@ async def test_exhaustive_search_notices_a_wrapper_in_the_middle_of_a_batch(key)
     assert (await search("key=order-7777", records, all_partitions=True)).view().has_undecoded
 
 
+@pytest.mark.slow
 async def test_number_is_compared_with_the_stored_time_in_a_connect_envelope():
     records = [record(n, value=envelope(1, at, "Ann")) for n, at in enumerate((5, 30_000))]
     assert offsets(await search(".at > 20000", records)) == [1]

@@ -47,6 +47,7 @@ KEYS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("write", "text", "is_predicted"), KEYS)
 async def test_key_search_finds_a_key_in_any_format_and_never_predicts_the_wrong_partition(
     write: Callable[[int], bytes], text: str, is_predicted: bool
@@ -60,6 +61,7 @@ async def test_key_search_finds_a_key_in_any_format_and_never_predicts_the_wrong
     assert run.evidence.partition == (zlib.crc32(write(1007)) % 12 if is_predicted else None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("write", "text"), [case[:2] for case in KEYS[:7]])
 async def test_search_for_an_encoded_key_skips_batches_without_a_match(
     write: Callable[[int], bytes], text: str, monkeypatch: pytest.MonkeyPatch
@@ -76,6 +78,7 @@ async def test_search_for_an_encoded_key_skips_batches_without_a_match(
     assert len(tested) < 1_020
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["77777", "key*=77777"])
 @pytest.mark.parametrize("size", [4, 8])
 async def test_number_search_skips_batches_of_text_keys_that_are_as_long_as_an_integer(text, size):
@@ -90,6 +93,7 @@ async def test_number_search_skips_batches_of_text_keys_that_are_as_long_as_an_i
     assert holds.call_count < 1_020
 
 
+@pytest.mark.slow
 async def test_search_for_a_number_skips_non_matching_batches_even_if_they_have_four_byte_keys(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -191,6 +195,7 @@ async def test_search_finds_a_single_binary_or_compressed_record_among_plain_tex
     assert offsets(await search(text, [*plain, rare])) == [1_202]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", [(4711).to_bytes(8), b'{"id":4711}', b"4711" + WINDOW])
 @pytest.mark.parametrize(("others", "all_partitions"), [(None, False), (b"c", True), ((1).to_bytes(4), True)])
 async def test_search_finds_a_key_encoded_differently_from_the_first_key_of_its_batch(
@@ -236,6 +241,7 @@ async def test_miss_shows_a_stored_key_and_is_certain_only_if_the_type_fits(
     assert key.decode() in view.hints[-1]
 
 
+@pytest.mark.slow
 async def test_miss_is_certain_if_only_the_latest_keys_have_the_type() -> None:
     records = [record(n, n.to_bytes(8) if n < 1_200 else b"c%d" % n) for n in range(1_220)]
     assert not (await search("key=c7", records)).view().has_undecoded
@@ -252,6 +258,7 @@ async def test_text_search_decodes_only_the_keys_that_could_match(
     assert decode.call_count <= 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "write"),
     [("key=1007", lambda n: b'{"id":%d}' % n), ("key*=1007", lambda n: n.to_bytes(8))],

@@ -102,6 +102,7 @@ def schema_target(container, part, directory):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", [DataFormat.AUTO, DataFormat.TEXT, DataFormat.HEX])
 @pytest.mark.parametrize("part", ["key", "value", "header.h"])
 @pytest.mark.parametrize("sought", NOTATIONS)
@@ -115,6 +116,7 @@ async def test_bytes_are_found_in_every_notation(sought, part, form):
     assert await wrong_results(texts, records(part, sought), formats) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("container", CONTAINERS)
 @pytest.mark.parametrize("part", ["key", "value"])
 @pytest.mark.parametrize("sought", NOTATIONS)

@@ -127,6 +127,7 @@ async def printed_keys(one: Record, decoder: Decoder) -> set[str]:
     return {text[2:].rpartition(" (")[0] if text.startswith("▲") else text for text in texts}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, *(pytest.param(n, marks=pytest.mark.extended) for n in range(1, 4))])
 @pytest.mark.parametrize(("kind", "name"), CASES)
 async def test_every_printed_form_of_a_key_finds_exactly_its_records_and_masks_hold(

@@ -38,6 +38,7 @@ async def outcome(spec, registry, records, size):
     return verdicts, hints, sum(each is not None for each in wanted.interpreter.decide(records) or ())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("formats", [TEXT_FORMATS, AUTO_FORMATS])
 @pytest.mark.parametrize(
     "text",

@@ -144,6 +144,7 @@ async def everything_seen(spec, records, target, registry):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("masks", MASKS)
 @pytest.mark.parametrize("encoding", ENCODINGS)
 async def test_masked_values_have_no_effect_on_a_visitors_results(encoding, masks, registry_url, tmp_path):
@@ -185,6 +186,7 @@ async def test_visitors_search_does_not_depend_on_the_stored_bytes_of_a_masked_f
         assert offsets(run) == [*range(9)]
 
 
+@pytest.mark.slow
 async def test_visitor_finds_and_counts_unmasked_fields_of_a_large_value():
     target = ConnectionConfig(mask_rules=MASKS["field"], visitor_masks=VisitorMasks)
     large = record(0, b"c1", b'{"card":"4111","shop":"s1","text":"%s"}' % (b"x" * 1_500_000))

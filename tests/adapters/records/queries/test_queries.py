@@ -114,6 +114,7 @@ async def test_counting_by_several_arrays_fails_if_the_combinations_exceed_the_m
         await count(".a[],.b[],.c[]", [record(0, value=value)])
 
 
+@pytest.mark.slow
 def test_latest_per_key_query_counts_only_the_records_it_keeps_against_its_memory_limit(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -51,6 +51,7 @@ def read(cluster, monkeypatch):
     return lambda spec, seconds=2, action=lambda: None: run_virtual(run(spec, seconds, action), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("start", "expected"), [(EARLIEST, [0, 1, 2, 3, 4, 5]), (LastRecords(1), [4, 5])])
 def test_tail_through_a_stale_broker_reads_the_new_leader_and_the_added_partition(
     cluster, read, start, expected
@@ -71,6 +72,7 @@ def test_topic_that_is_empty_only_on_a_stale_broker_never_looks_read_through(clu
     assert {tuple(values(view.window)) for view in read(WHOLE) if view.is_read_through} == {(7,)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cut", [(1,), (1, 2), (1, 3)])
 def test_following_tail_leaves_a_leader_that_is_cut_off(cluster, read, cut):
     def cut_and_write():
@@ -80,6 +82,7 @@ def test_following_tail_leaves_a_leader_that_is_cut_off(cluster, read, cut):
     assert values(read(TailSpec("t", EARLIEST), 15, cut_and_write)[-1].window) == [0, 1, 2, 3]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fate", "notes"), [("unreachable", 0), ("hung", 1), (None, 1)])
 def test_following_tail_names_a_stale_broker_unless_it_was_shutting_down(cluster, read, fate, notes):
     async def stop_after_one_stale_response():
@@ -100,6 +103,7 @@ def test_following_tail_names_a_stale_broker_unless_it_was_shutting_down(cluster
     assert (values(view.window), view.account.gaps, len(view.notes)) == ([0, 1, 2, 3], (), notes)
 
 
+@pytest.mark.slow
 def test_following_tail_reports_a_topic_that_only_its_stale_leader_still_serves(cluster, read):
     def cut_and_delete():
         cluster.cut_off(1)
@@ -109,6 +113,7 @@ def test_following_tail_reports_a_topic_that_only_its_stale_leader_still_serves(
     assert [gap.kind for gap in view.account.gaps] == [GapKind.UNAVAILABLE]
 
 
+@pytest.mark.slow
 def test_following_tail_asks_one_witness_at_each_refresh_in_turn(cluster, read):
     read(TailSpec("t", EARLIEST), 22, cluster.log.clear)
     asked = sorted(broker for broker, api in cluster.received if api == ApiKey.METADATA)
@@ -132,6 +137,7 @@ def test_tail_is_incomplete_while_registered_brokers_disagree_on_the_topic_id(cl
     assert ([gap.kind for gap in view.account.gaps], view.is_complete) == ([GapKind.METADATA_DISPUTED], False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("topics", ["t*", "t,t2"])
 def test_search_through_a_stale_broker_includes_a_new_topic(cluster, monkeypatch, topics):
     cluster.cut_off(1)
@@ -147,6 +153,7 @@ def test_search_through_a_stale_broker_includes_a_new_topic(cluster, monkeypatch
     assert run_virtual(search(), monkeypatch) == [0, 1, 2, 3]
 
 
+@pytest.mark.slow
 def test_following_tail_keeps_its_topic_when_only_a_stale_broker_with_an_older_one_responds(cluster, read):
     cluster.cut_off(1)
     cluster.create("t")[0].leader = 2
@@ -155,6 +162,7 @@ def test_following_tail_keeps_its_topic_when_only_a_stale_broker_with_an_older_o
     assert {gap.kind for gap in view.account.gaps} == {GapKind.UNAVAILABLE, GapKind.METADATA_DISPUTED}
 
 
+@pytest.mark.slow
 def test_following_tail_does_not_return_to_a_stale_leader_while_the_other_brokers_are_unreachable(
     cluster, read
 ):

@@ -82,6 +82,7 @@ def test_tail_reports_a_gap_if_it_cannot_find_the_last_n_records_of_a_compacted_
     assert [(gap.kind, gap.partitions) for gap in view.account.gaps] == [("start-unknown", (3,))]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("count", "is_offered"), [(29, True), (30, False)])
 def test_tail_offers_to_search_older_records_only_if_there_are_any(
     count: int, is_offered: bool, monkeypatch: pytest.MonkeyPatch

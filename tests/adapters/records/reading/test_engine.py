@@ -81,6 +81,7 @@ def test_tail_without_follow_stops_at_the_new_end_offset_if_the_log_is_truncated
     assert cursor.was_truncated
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("records_per_response", "count"), [(500, 300), (5, 150)])
 async def test_reading_the_last_n_records_of_a_log_with_gaps_always_includes_the_newest_record(
     records_per_response: int, count: int, monkeypatch: pytest.MonkeyPatch

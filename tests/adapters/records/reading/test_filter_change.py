@@ -74,6 +74,7 @@ async def test_finished_tail_applies_a_new_filter_to_its_record_buffer() -> None
     assert [record.key for record in view.window] == [b"c1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_ended", [False, True])
 async def test_tail_keeps_its_records_and_warns_if_a_new_filter_regex_is_too_slow(
     has_ended: bool, monkeypatch: pytest.MonkeyPatch

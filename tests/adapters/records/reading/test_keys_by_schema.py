@@ -185,6 +185,7 @@ async def test_field_filter_warns_about_values_that_are_not_json() -> None:
     assert messages == [NO_REGISTRY]
 
 
+@pytest.mark.slow
 async def test_key_filter_gives_up_on_schema_decoding_after_many_failed_lookups() -> None:
     with StubRegistry() as stub:
         run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
@@ -233,6 +234,7 @@ def test_partition_of_an_empty_key_is_not_predicted_for_the_librdkafka_partition
     assert by_java.evidence(b"").partition == partition_for_key("murmur2", b"", 12)
 
 
+@pytest.mark.slow
 def test_single_schema_encoded_key_is_detected_among_keyless_records() -> None:
     chance = random.Random(4711)
     for count in range(1, 300):

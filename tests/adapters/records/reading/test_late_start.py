@@ -15,6 +15,8 @@ from ktui.adapters.records.tail_start import LastRecords, Latest, Start
 from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
+pytestmark = pytest.mark.slow
+
 HOUR_MS = 3_600_000
 
 

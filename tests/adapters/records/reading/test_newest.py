@@ -13,6 +13,7 @@ from ktui.adapters.records.reading.newest import (
 from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
 
+@pytest.mark.slow
 async def test_record_preview_of_a_large_topic_fetches_from_a_limited_number_of_partitions() -> None:
     cluster = TwoBrokerCluster()
     for index, log in enumerate(cluster.create("t", 500)[1:], 1):

@@ -48,6 +48,7 @@ async def restart_without_topics(cluster: TwoBrokerCluster) -> None:
     cluster.unreachable = set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_topic_ids", [True, False])
 def test_tail_retries_until_restarted_brokers_have_loaded_the_topic(
     has_topic_ids: bool, monkeypatch: pytest.MonkeyPatch
@@ -68,6 +69,7 @@ def test_tail_retries_until_restarted_brokers_have_loaded_the_topic(
     with_tail(scenario, monkeypatch, has_topic_ids=has_topic_ids)
 
 
+@pytest.mark.slow
 def test_tail_continues_if_a_restarted_broker_loads_the_tailed_topic_later_than_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -86,6 +88,7 @@ def test_tail_continues_if_a_restarted_broker_loads_the_tailed_topic_later_than_
     with_tail(scenario, monkeypatch)
 
 
+@pytest.mark.slow
 def test_tail_continues_if_metadata_reports_an_unknown_topic_but_fetches_still_succeed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -107,6 +110,7 @@ def test_tail_stops_within_three_seconds_when_the_topic_is_deleted(monkeypatch: 
     with_tail(scenario, monkeypatch)
 
 
+@pytest.mark.slow
 def test_tail_reports_its_topic_as_deleted_if_the_topic_is_gone_after_a_cluster_restart(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -120,6 +124,7 @@ def test_tail_reports_its_topic_as_deleted_if_the_topic_is_gone_after_a_cluster_
     with_tail(scenario, monkeypatch)
 
 
+@pytest.mark.slow
 def test_search_across_topics_reports_each_topic_recreation_once(monkeypatch: pytest.MonkeyPatch) -> None:
     async def run() -> None:
         cluster = TwoBrokerCluster()
@@ -155,6 +160,7 @@ def test_tail_detects_a_quickly_recreated_topic_on_a_cluster_without_topic_ids(
     with_tail(scenario, monkeypatch, has_topic_ids=False)
 
 
+@pytest.mark.slow
 def test_tail_reports_truncation_if_the_log_is_replaced_by_a_shorter_log(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -97,6 +97,7 @@ async def test_time_filter_skips_records_that_lack_timestamps_and_adds_a_notice(
     assert (run.seen, len(run.order), run.view().notes) == (1, 0, (NO_TIME,))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text",
     [r"key~(\w|\w\w)+[!?]", r"value~(\w|\w\w)+[!?]", r"header.h~(\w|\w\w)+[!?]", r".a ~ (\w|\w\w)+[!?]"],
@@ -113,6 +114,7 @@ async def test_tail_fails_if_the_filter_regex_times_out(text: str, monkeypatch: 
     assert "is too slow on a text of" in str(run.message)
 
 
+@pytest.mark.slow
 async def test_tail_retries_a_timed_out_regex_search_and_misses_no_match(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -4,6 +4,8 @@ import asyncio
 import random
 import tracemalloc
 
+import pytest
+
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords
 from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
@@ -18,6 +20,7 @@ def record(offset: int, size: int = 10) -> Record:
     return Record("t", 0, offset, 5, TimestampType.CREATE, key, b"v" * size)
 
 
+@pytest.mark.slow
 async def test_full_record_buffer_drops_its_oldest_records_and_reports_how_many() -> None:
     keeper = RecordBuffer(1 << 20, None)
     given = 0
@@ -35,6 +38,7 @@ async def test_full_record_buffer_drops_its_oldest_records_and_reports_how_many(
     assert window.get(19_999) == record(19_999, size=99)
 
 
+@pytest.mark.slow
 async def test_buffer_stays_within_its_memory_limit_when_records_arrive_one_at_a_time() -> None:
     limit = 1 << 20
     buffer = RecordBuffer(limit, None)
@@ -51,6 +55,7 @@ async def test_buffer_stays_within_its_memory_limit_when_records_arrive_one_at_a
     assert used < limit
 
 
+@pytest.mark.slow
 async def test_lazily_decoded_records_are_buffered_like_eagerly_decoded_records() -> None:
     chance = random.Random(3)
     lazy = RecordBuffer(1 << 18, 1_000)

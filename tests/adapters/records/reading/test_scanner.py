@@ -20,6 +20,7 @@ SIZE = 20_000
 COUNT = 40
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ages", [(0, 0, 0), (0, 1_000, 2_000), (2_000, 0, 1_000)])
 @pytest.mark.parametrize("fetch_bytes", [1_000, 1 << 20])
 def test_tail_pauses_within_a_response_and_still_delivers_every_record_in_order(

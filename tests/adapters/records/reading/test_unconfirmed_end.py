@@ -33,6 +33,7 @@ def recover(log: SimulatedPartition) -> None:
     log.withholds_end = False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("start", "first"), STARTS)
 def test_bounded_tail_returns_the_readable_records_and_fails_if_the_end_offset_stays_unavailable(
     start: Start, first: int, monkeypatch: pytest.MonkeyPatch
@@ -48,6 +49,7 @@ def test_bounded_tail_returns_the_readable_records_and_fails_if_the_end_offset_s
     run_virtual(run(), monkeypatch)
 
 
+@pytest.mark.slow
 def test_bounded_tail_returns_exactly_the_last_n_records_if_the_end_offset_is_only_briefly_unavailable(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -63,6 +65,7 @@ def test_bounded_tail_returns_exactly_the_last_n_records_if_the_end_offset_is_on
     run_virtual(run(), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("start", "first"), STARTS)
 def test_following_tail_shows_the_readable_records_at_once_and_is_incomplete_until_the_isr_recovers(
     start: Start, first: int, monkeypatch: pytest.MonkeyPatch
@@ -105,6 +108,7 @@ def test_following_tail_becomes_complete_if_the_isr_recovers_just_before_its_fir
     run_virtual(run(), monkeypatch)
 
 
+@pytest.mark.slow
 def test_tail_from_latest_reports_the_partition_as_unavailable_while_the_end_offset_is_withheld(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -130,6 +134,7 @@ def test_tail_hides_an_open_transaction_while_the_end_offset_is_withheld(
     run_virtual(run(), monkeypatch)
 
 
+@pytest.mark.slow
 def test_following_tail_that_started_without_a_leader_reads_the_last_n_records_from_the_new_leader(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -149,6 +154,7 @@ def test_following_tail_that_started_without_a_leader_reads_the_last_n_records_f
     run_virtual(run(), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "offsets"),
     [(TailSpec("t", Offset(6)), [6]), (TailSpec("t", LastRecords(2), max_records=2), [5, 6])],
@@ -170,6 +176,7 @@ def test_following_tail_waits_for_the_real_end_offset_if_a_lower_bound_would_sel
     run_virtual(run(), monkeypatch)
 
 
+@pytest.mark.slow
 def test_tail_from_a_time_after_the_readable_records_sends_no_fetch_while_the_end_offset_is_withheld(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -43,6 +43,7 @@ def read(kind: str, url: str, value: bytes | None) -> Any:
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", list(WRITTEN))
 async def test_confluent_deserializers_read_an_edited_value(kind: str) -> None:
     schema, content = WRITTEN[kind]

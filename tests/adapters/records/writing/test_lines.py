@@ -61,6 +61,7 @@ def test_produce_refuses_utf_16_input_at_the_first_line(encoding: str) -> None:
     assert parse_line(TextLineParser(keeps_bytes=True), line, 1) == NewRecord(line)
 
 
+@pytest.mark.slow
 def test_produce_accepts_an_exported_json_line_that_is_much_longer_than_its_record() -> None:
     many = {"value": [{"a_long_name": number} for number in range(100_000)], "value_type": "Many"}
     line = written(decoded=many)

@@ -84,6 +84,7 @@ def settings(repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyP
     return file
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("settings")
 def test_sandbox_jars_are_downloaded_once_and_then_taken_from_the_cache(repository: Repository) -> None:
     messages: list[str] = []
@@ -97,6 +98,7 @@ def test_sandbox_jars_are_downloaded_once_and_then_taken_from_the_cache(reposito
     assert jars.class_path("kafka", messages.append) == paths
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("settings")
 def test_sandbox_jar_is_downloaded_again_if_the_cached_copy_is_corrupt(repository: Repository) -> None:
     first, *_ = jars.class_path("kafka", lambda _: None)
@@ -106,6 +108,7 @@ def test_sandbox_jar_is_downloaded_again_if_the_cached_copy_is_corrupt(repositor
     assert len(repository.requested_jars) == 4
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("settings")
 def test_sandbox_jar_with_a_wrong_checksum_is_rejected_and_not_cached(repository: Repository) -> None:
     repository.content["b"] = b"something else"
@@ -114,6 +117,7 @@ def test_sandbox_jar_with_a_wrong_checksum_is_rejected_and_not_cached(repository
     assert not (jars.jar_cache_dir() / JARS[1].path).exists()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("settings")
 def test_jar_download_fails_with_a_one_line_error_if_the_repository_lacks_the_jar(
     repository: Repository,
@@ -124,6 +128,7 @@ def test_jar_download_fails_with_a_one_line_error_if_the_repository_lacks_the_ja
     assert "\n" not in str(caught.value)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("settings")
 def test_sandbox_takes_intact_jars_from_the_local_maven_repository_instead_of_downloading(
     repository: Repository, tmp_path: Path
@@ -139,6 +144,7 @@ def test_sandbox_takes_intact_jars_from_the_local_maven_repository_instead_of_do
 
 
 # Only a fork inherits the patched lock file, and the children do not use the repository's threads.
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*use of fork:DeprecationWarning")
 def test_two_concurrent_processes_download_sandbox_jars_once(
     repository: Repository, settings: Path, monkeypatch: pytest.MonkeyPatch

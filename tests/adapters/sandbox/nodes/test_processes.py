@@ -36,6 +36,7 @@ def sleeper(tmp_path: Path, each_python_build: None) -> Iterator[ProcessIdentity
     processes.kill(process)
 
 
+@pytest.mark.slow
 def test_sandbox_detects_when_a_process_is_suspended_or_resumed_or_terminated(
     sleeper: ProcessIdentity,
 ) -> None:
@@ -57,6 +58,7 @@ def test_sandbox_detects_when_a_process_is_suspended_or_resumed_or_terminated(
     )
 
 
+@pytest.mark.slow
 def test_sandbox_does_not_kill_an_unrelated_process_that_reuses_a_server_pid(
     sleeper: ProcessIdentity,
 ) -> None:
@@ -66,6 +68,7 @@ def test_sandbox_does_not_kill_an_unrelated_process_that_reuses_a_server_pid(
     assert processes.process_state(sleeper) is ProcessState.RUNNING
 
 
+@pytest.mark.slow
 def test_sandbox_servers_are_found_by_the_directory_on_their_command_line(
     sleeper: ProcessIdentity, tmp_path: Path
 ) -> None:
@@ -74,6 +77,7 @@ def test_sandbox_servers_are_found_by_the_directory_on_their_command_line(
     assert tmp_path / "a folder" not in processes.servers_by_data_dir()
 
 
+@pytest.mark.slow
 def test_sandbox_process_is_started_in_a_new_unix_session(sleeper: ProcessIdentity) -> None:
     assert os.getsid(sleeper.pid) == sleeper.pid
 
@@ -101,6 +105,7 @@ def test_sandbox_node_without_a_process_is_reported_as_gone() -> None:
     assert not processes.wait_for_condition(lambda: False, 0.01)
 
 
+@pytest.mark.slow
 def test_sandbox_finds_its_processes_with_ps_if_procfs_is_unavailable(
     sleeper: ProcessIdentity, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

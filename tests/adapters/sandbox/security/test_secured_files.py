@@ -41,6 +41,7 @@ def prepared(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, SandboxSta
     return directory, state
 
 
+@pytest.mark.slow
 def test_sandbox_writes_a_client_properties_file_for_each_authentication_method(
     prepared: tuple[Path, SandboxState],
 ) -> None:
@@ -63,6 +64,7 @@ def test_sandbox_writes_a_client_properties_file_for_each_authentication_method(
     assert passwords[ADMIN] != passwords[GUEST]
 
 
+@pytest.mark.slow
 def test_each_sandbox_certificate_has_its_intended_expiry_date(
     prepared: tuple[Path, SandboxState],
 ) -> None:
@@ -82,6 +84,7 @@ def test_each_sandbox_certificate_has_its_intended_expiry_date(
         assert abs((life.ends - now) / 86_400 - days) < 0.1, name
 
 
+@pytest.mark.slow
 def test_sandbox_secret_files_are_readable_only_by_the_owner(prepared: tuple[Path, SandboxState]) -> None:
     directory, _ = prepared
     kept = list((directory / DIRECTORY).iterdir())

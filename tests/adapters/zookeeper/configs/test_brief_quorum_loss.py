@@ -22,6 +22,7 @@ from tests.adapters.zookeeper.configs.lab import inject, is_sent
 from tests.support.patience import PROCESS_PATIENCE_S
 
 
+@pytest.mark.slow
 async def test_lost_quorum_only_pauses_a_reassignment_and_stops_refusing_writes_once_it_is_back(
     lab, monkeypatch
 ):

@@ -51,6 +51,7 @@ async def test_every_process_follows_the_znodes_and_defaults_without_credentials
     assert (lab.blocking_requests, lab.zookeeper.auth) == (0, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["refused", "hung", "no quorum"])
 async def test_new_consoles_and_status_ask_no_broker_while_zookeeper_seems_down(lab, fault, monkeypatch):
     inject(fault, lab, monkeypatch)
@@ -106,6 +107,7 @@ async def test_stop_probe_asks_no_broker_once_a_readable_ensemble_has_failed(lab
     assert lab.blocking_requests == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "fault", ["firewall", "other cluster", "hidden znode", "denied", "off", "sasl", "tls", "tls only"]
 )
@@ -137,6 +139,7 @@ async def test_silent_ensemble_that_an_earlier_run_could_read_is_no_firewall(lab
     assert await lab.run(Role.WATCH) == WITHHELD
 
 
+@pytest.mark.slow
 async def test_console_keeps_its_last_values_during_an_outage_and_then_recovers(lab, monkeypatch):
     monkeypatch.setitem(access._RETRY_S, Reach.DOWN, 0)
     async with lab.process(Role.CONSOLE) as lookup:
@@ -153,6 +156,7 @@ async def test_console_keeps_its_last_values_during_an_outage_and_then_recovers(
     assert lab.blocking_requests == 0
 
 
+@pytest.mark.slow
 async def test_processes_with_one_bootstrap_address_each_keep_to_a_random_broker(lab, monkeypatch):
     inject("off", lab, monkeypatch)
     monkeypatch.setattr(random, "shuffle", random.Random(1).shuffle)
@@ -232,6 +236,7 @@ async def test_source_of_a_clone_never_comes_from_saved_values(lab, monkeypatch)
     assert [await lab.run(Role.CONSOLE), await lab.request()] == [FROM_ZNODES, WITHHELD]
 
 
+@pytest.mark.slow
 async def test_backlog_of_notifications_is_listed_once_until_it_changes(lab):
     def announce(number):
         lab.zookeeper.tree.put(
@@ -262,6 +267,7 @@ async def test_response_at_the_end_of_an_outage_is_not_taken_for_a_firewall(lab,
         assert [await min_isr(lookup), await min_isr(lookup)] == [FROM_BROKER, FROM_ZNODES]
 
 
+@pytest.mark.slow
 async def test_requested_read_is_denied_if_the_connected_session_hangs(lab, monkeypatch):
     async with lab.process(Role.CONSOLE) as lookup:
         await min_isr(lookup)

@@ -50,6 +50,7 @@ async def test_config_get_blocks_no_handler_once_a_reached_ensemble_fails(reache
     assert reached.blocking_requests == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("api", [ApiKey.CREATE_TOPICS, ApiKey.CREATE_ACLS, ApiKey.FIND_COORDINATOR])
 @pytest.mark.parametrize("fault", OUTAGES)
 async def test_change_is_sent_during_an_outage_only_if_the_user_insists(reached, fault, api, monkeypatch):
@@ -98,6 +99,7 @@ async def test_first_change_does_not_take_a_foreign_ensemble_for_its_own(lab, mo
     assert await changes(lab)
 
 
+@pytest.mark.slow
 async def test_lost_quorum_stays_evidence_when_the_last_server_stops_and_despite_a_retry(lab, monkeypatch):
     inject("no quorum", lab, monkeypatch)
     assert "no longer assumes" not in await lab.doctor(retry=True)
@@ -106,6 +108,7 @@ async def test_lost_quorum_stays_evidence_when_the_last_server_stops_and_despite
     assert not await changes(lab)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", ["responds", "sasl", "tls", "other cluster", "migrated", "moved", "retry"])
 async def test_evidence_outlasts_a_year_but_has_exits(reached, ending, monkeypatch, tmp_path):
     lab = reached
@@ -126,6 +129,7 @@ async def test_evidence_outlasts_a_year_but_has_exits(reached, ending, monkeypat
         assert await changes(lab)
 
 
+@pytest.mark.slow
 async def test_second_outage_counts_again_after_a_retry(reached, monkeypatch):
     with monkeypatch.context() as outage:
         inject("refused", reached, outage)

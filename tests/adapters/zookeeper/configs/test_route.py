@@ -53,6 +53,7 @@ def status(lab, tmp_path):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("history", "fault"),
     [("none", "refused"), ("readable", "refused"), ("readable", "firewall"), ("0.5.0", "firewall")],
@@ -70,6 +71,7 @@ async def test_retry_ends_the_wait_but_time_does_not(lab, status, history, fault
     assert [await status(), await status()] == [FROM_BROKER] * 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["hung", "no quorum"])
 async def test_evident_outage_never_expires(lab, status, fault, monkeypatch):
     inject(fault, lab, monkeypatch)
@@ -78,6 +80,7 @@ async def test_evident_outage_never_expires(lab, status, fault, monkeypatch):
     assert await status() == WITHHELD
 
 
+@pytest.mark.slow
 async def test_advice_for_a_hang_ends_the_wait(lab, status, monkeypatch):
     inject("hung", lab, monkeypatch)
     assert (await lab.doctor()).endswith("doctor --retry-zookeeper")
@@ -91,12 +94,14 @@ async def test_lack_of_access_saved_by_0_5_0_still_applies(lab, status, monkeypa
     assert await status() == FROM_BROKER
 
 
+@pytest.mark.slow
 async def test_readable_route_says_nothing_about_another(lab, status, monkeypatch):
     assert await status(via=Relay("jump")) == FROM_ZNODES
     inject("firewall", lab, monkeypatch)
     assert [await status(), await status(via=Relay("jump"))] == [FROM_BROKER, WITHHELD]
 
 
+@pytest.mark.slow
 async def test_silent_tunnel_that_never_worked_means_no_access(lab, status, monkeypatch):
     inject("hung", lab, monkeypatch)
     assert [await status(), await status(via=Relay("jump"))] == [WITHHELD, FROM_BROKER]
@@ -116,6 +121,7 @@ async def test_error_from_a_broker_does_not_end_the_wait(lab, status, monkeypatc
     assert [await lab.run(Role.COMMAND), await status()] == ["denied", WITHHELD]
 
 
+@pytest.mark.slow
 async def test_sasl_is_tried_once_in_ten_minutes_on_all_routes(lab, status, monkeypatch):
     async def diagnose(**options):
         async with lab.process(Role.COMMAND, **options) as lookup:
@@ -131,6 +137,7 @@ async def test_sasl_is_tried_once_in_ten_minutes_on_all_routes(lab, status, monk
     assert lab.zookeeper.rejections == 2
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 async def test_given_ensemble_that_requires_sasl_is_not_retried_as_an_outage(lab, monkeypatch):
     inject("sasl", lab, monkeypatch)
@@ -146,6 +153,7 @@ async def test_given_ensemble_that_requires_sasl_is_not_retried_as_an_outage(lab
     assert lab.zookeeper.rejections == 1
 
 
+@pytest.mark.slow
 async def test_rejected_session_ends_the_wait(lab, status, monkeypatch):
     await status()
     with monkeypatch.context() as outage:
@@ -155,6 +163,7 @@ async def test_rejected_session_ends_the_wait(lab, status, monkeypatch):
     assert await status() == FROM_BROKER
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 async def test_route_without_access_is_not_waited_for_and_can_become_readable(lab, status, monkeypatch):
     with monkeypatch.context() as firewall:
@@ -167,6 +176,7 @@ async def test_route_without_access_is_not_waited_for_and_can_become_readable(la
             assert result == FROM_BROKER
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rejection", ["sasl", "tls only"])
 async def test_refusal_after_a_rejection_is_an_outage_until_the_next_connection(
     lab, status, rejection, monkeypatch
@@ -184,6 +194,7 @@ async def test_refusal_after_a_rejection_is_an_outage_until_the_next_connection(
     assert await status() == FROM_BROKER
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["hung", "no quorum"])
 async def test_ensemble_that_requires_sasl_is_checked_before_a_broker_is_asked(
     lab, status, fault, monkeypatch
@@ -204,6 +215,7 @@ async def test_tls_port_that_was_never_reached_is_no_outage(lab, status, fault, 
     assert [await status(), await status()] == [FROM_BROKER] * 2
 
 
+@pytest.mark.slow
 async def test_healthy_tls_ensemble_gets_one_port_check_per_run(lab, status, monkeypatch):
     inject("tls only", lab, monkeypatch)
     lab.configs["zookeeper.connect"] += f",localhost:{lab.zookeeper.ensemble.addresses[0].port}"
@@ -259,6 +271,7 @@ async def test_running_watch_follows_an_ensemble_that_has_moved(lab, change, exp
     assert lab.blocking_requests == (expected == FROM_BROKER)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("address", ["localhost:{port}", ""], ids=["alias", "invalid"])
 async def test_address_that_does_not_respond_does_not_end_an_outage(lab, address, monkeypatch):
     async with FakeServer(lab.zookeeper.tree) as new, lab.process(Role.WATCH) as watch:
@@ -293,6 +306,7 @@ async def test_same_servers_in_another_order_do_not_end_an_outage(lab, monkeypat
     assert lab.blocking_requests == 0
 
 
+@pytest.mark.slow
 async def test_sasl_is_tried_once_in_ten_minutes_without_a_state_directory(lab, tmp_path, monkeypatch):
     (tmp_path / "file").touch()
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "file"))

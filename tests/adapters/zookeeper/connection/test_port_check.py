@@ -59,6 +59,7 @@ async def test_relay_shows_whether_a_tls_server_is_running(script, wait_s, expec
     assert (await probe_tls_ports(ensemble, config, PROCESS_PATIENCE_S, was_reached=True)).cause is expected
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 async def test_wait_for_a_relay_is_not_mistaken_for_a_firewall(monkeypatch):
     monkeypatch.setattr(port_check, "_RELAY_WAIT_S", 0.7)

@@ -94,6 +94,7 @@ async def test_reading_a_znode_raises_an_authorization_error_if_an_acl_denies_th
     assert [node.error for node in nodes] == [NO_AUTH, 0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("version", "has_multi_read", "is_used"),
     [
@@ -140,6 +141,7 @@ async def test_zookeeper_watch_fires_once_and_reports_the_path(
     await until(lambda: sorted(changes[1:]) == ["/brokers/ids", "/migration"])
 
 
+@pytest.mark.slow
 async def test_recursive_zookeeper_watch_reports_every_change_below_its_path_in_order(
     server: FakeServer, opened: Opened, changes: list[str]
 ) -> None:
@@ -155,6 +157,7 @@ async def test_recursive_zookeeper_watch_reports_every_change_below_its_path_in_
     assert threading.active_count() == threads
 
 
+@pytest.mark.slow
 async def test_thread_count_does_not_grow_with_zookeeper_watches_and_reconnects(
     server: FakeServer, opened: Opened
 ) -> None:
@@ -208,6 +211,7 @@ async def test_zookeeper_session_connects_even_if_an_acl_denies_reading_the_root
     assert await session.get("/controller") is not None
 
 
+@pytest.mark.slow
 async def test_zookeeper_session_reconnects_after_the_server_is_rebuilt_with_a_lower_zxid(
     server: FakeServer, opened: Opened
 ) -> None:
@@ -224,6 +228,7 @@ async def test_zookeeper_session_reconnects_after_the_server_is_rebuilt_with_a_l
     await connected(session)
 
 
+@pytest.mark.slow
 async def test_zookeeper_session_reports_a_missing_chroot_until_the_chroot_is_created(
     server: FakeServer, opened: Opened
 ) -> None:
@@ -236,6 +241,7 @@ async def test_zookeeper_session_reports_a_missing_chroot_until_the_chroot_is_cr
     assert session.failure is None
 
 
+@pytest.mark.slow
 async def test_chroot_after_every_address_is_one_path_and_gets_advice_only_if_it_is_missing(
     server: FakeServer, opened: Opened
 ) -> None:
@@ -275,6 +281,7 @@ async def test_zookeeper_reads_fail_after_a_disconnect_until_the_session_reconne
     assert await session.get("/controller_epoch") is not None
 
 
+@pytest.mark.slow
 async def test_zookeeper_client_reports_an_expired_session_and_then_reconnects(server: FakeServer) -> None:
     states: list[SessionState] = []
     session = KazooSession(server.ensemble, NO_ZK_CONFIG, states.append)
@@ -296,6 +303,7 @@ def refused_port() -> int:
     return int(closed_port().rpartition(":")[2])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("host", "step", "message"),
     [
@@ -311,6 +319,7 @@ async def test_zookeeper_connect_error_distinguishes_a_dns_failure_from_a_refuse
     assert caught.value.step is step
 
 
+@pytest.mark.slow
 async def test_broker_discovery_reports_no_response_if_zookeeper_accepts_the_connection_but_hangs(
     server: FakeServer,
 ) -> None:
@@ -319,6 +328,7 @@ async def test_broker_discovery_reports_no_response_if_zookeeper_accepts_the_con
         await look_up_cluster(server.ensemble, timeout_s=1)
 
 
+@pytest.mark.slow
 async def test_error_says_the_server_is_not_zookeeper_if_it_disconnects_without_responding() -> None:
     async def close(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.close()
@@ -336,6 +346,7 @@ async def test_brokers_are_discovered_if_only_one_of_two_zookeeper_servers_is_re
     assert (found.cluster_id, len(found.brokers)) == ("st1C5ysiS-iZI1dMWpEtBg", 3)
 
 
+@pytest.mark.slow
 async def test_broker_discovery_error_identifies_a_wrong_chroot_or_a_denied_zookeeper_read(
     server: FakeServer,
 ) -> None:
@@ -353,6 +364,7 @@ async def test_broker_discovery_error_identifies_a_wrong_chroot_or_a_denied_zook
     assert caught.value.step is ConnectStep.PERMISSION
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", [None, "127.0.0.1", "no-such-host.invalid"])
 async def test_closing_a_zookeeper_session_does_not_wait_for_the_kazoo_client_to_stop(
     server: FakeServer, opened: Opened, host: str | None, monkeypatch: pytest.MonkeyPatch

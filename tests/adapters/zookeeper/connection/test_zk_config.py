@@ -28,6 +28,7 @@ def test_zookeeper_digest_credentials_and_session_timeout_are_parsed() -> None:
     assert "s3" not in repr(config)
 
 
+@pytest.mark.slow
 def test_zookeeper_tls_can_be_configured_with_kafka_style_or_native_property_names() -> None:
     kafka = "zookeeper.ssl.client.enable=true\nzookeeper.ssl.endpoint.identification.algorithm=\n"
     own = "client.secure=true\nssl.hostnameVerification=false\n"
@@ -85,6 +86,7 @@ def test_zookeeper_keystore_password_keeps_trailing_spaces_when_read_from_a_file
 JAAS = 'org.apache.zookeeper.server.auth.DigestLoginModule required username="ops" password="p}w;";'
 
 
+@pytest.mark.slow
 def test_zookeeper_sasl_is_configured_inline_or_from_a_jaas_file_section(tmp_path: Path) -> None:
     file = tmp_path / "jaas.conf"
     file.write_text(f"Server {{ other required; }};\nClient {{\n  {JAAS}\n}};\nMine {{ {JAAS} }};\n")

@@ -61,6 +61,7 @@ def test_well_formed_partition_states_are_decoded_in_bulk_rather_than_one_by_one
     assert columns(decode_partition_states(response, len(BEFORE))) == expected
 
 
+@pytest.mark.slow
 def test_bulk_partition_state_decoding_matches_individual_decoding_on_corrupted_data() -> None:
     chance = random.Random(7)
     for _ in range(3_000):

@@ -220,6 +220,7 @@ def test_topic_is_marked_as_being_deleted_only_while_listed_among_the_pending_de
     assert [(t.name, t.is_deleting) for t in store.mark_deleting([])] == [("orders", False)]
 
 
+@pytest.mark.slow
 def test_reading_all_topics_is_split_into_zookeeper_requests_of_limited_size() -> None:
     store = TopicStore()
     for number in range(300):

@@ -18,6 +18,8 @@ from ktui.tui.cli.brokers.listing import describe_brokers, list_brokers
 from ktui.tui.cli.cluster.status import _run_status
 from tests.support.clusters import foreign
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def target(monkeypatch: pytest.MonkeyPatch) -> Iterator[ConnectionConfig]:

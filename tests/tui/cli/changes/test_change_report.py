@@ -54,6 +54,7 @@ def report(kafka, capsys):
     return run_json
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line",
     [
@@ -132,6 +133,7 @@ def test_if_exists_refuses_a_pattern_or_list(report, name):
     assert "not expanded" in report(f"topic delete {name} --confirm {name} --if-exists", 2).text
 
 
+@pytest.mark.slow
 def test_audit_log_has_the_old_values_except_secrets(report, tmp_path):
     report("config set --topic orders retention.ms=5000")
     report("config delete --topic orders --topic others retention.ms")
@@ -204,6 +206,7 @@ def test_moving_replica_does_not_count_toward_the_replication_factor(
     assert [one["actual"] for one in found] == actual
 
 
+@pytest.mark.slow
 def test_effect_of_deleting_an_unlisted_broker_config_is_unknown(report):
     typo = report("config delete --broker 1 log.cleaner.thread")
     assert (typo.changed, "No broker lists" in typo.text, "Changed" in typo.text) == (None, True, False)
@@ -222,6 +225,7 @@ def test_reduced_dry_run_is_not_reported_as_validated(report, kafka, partitions)
     assert report(f"topic create new --partitions {partitions} --dry-run").validated is (partitions == 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("is_sent", "state", "kept"), [(False, "refused", "others, third"), (True, "unknown", "third")]
 )
@@ -247,6 +251,7 @@ def test_interrupted_deletion_is_reported_as_it_is_audited(kafka, capsys, tmp_pa
     assert len(list(tmp_path.rglob("*others*.json"))) == is_sent
 
 
+@pytest.mark.slow
 def test_several_topics_are_created_once_each(report, kafka):
     result = report("topic create one two one --partitions 2")
     assert [change["outcome"]["state"] for change in result.changes] == ["done", "done"]

@@ -65,6 +65,7 @@ def test_schemas_can_be_changed_with_only_a_registry_url_and_no_broker_address(
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["other-3"])
 @pytest.mark.parametrize(("expected", "code"), [(CLUSTER, 0), ("other", 3)])
 def test_connector_pause_is_refused_if_the_connect_worker_reports_an_unexpected_cluster_id(

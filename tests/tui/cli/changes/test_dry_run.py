@@ -160,6 +160,7 @@ def test_a_dry_run_needs_no_confirmation_or_input(
     assert kafka.changes == []
 
 
+@pytest.mark.slow
 def test_topic_deletion_warns_about_recent_writes_in_a_dry_run_and_in_its_prompt(
     kafka: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -210,6 +211,7 @@ def test_if_exists_and_if_not_exists_options_exit_0_when_there_is_nothing_to_do(
     assert kafka.changes == []
 
 
+@pytest.mark.slow
 def test_if_exists_option_skips_missing_topics_but_still_reports_other_errors(
     kafka: SimulatedCluster,
 ) -> None:

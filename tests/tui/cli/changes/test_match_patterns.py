@@ -88,6 +88,7 @@ def test_patterns_are_kept_as_typed_without_repeats() -> None:
     assert parse_patterns(["Tmp_a-[!0-4].?*", "b*", "b*"]) == ("Tmp_a-[!0-4].?*", "b*")
 
 
+@pytest.mark.slow
 @EITHER_SELECTION
 def test_every_record_is_in_a_backup_before_its_topic_is_deleted(kafka, deletion) -> None:
     at_deletion = []
@@ -98,6 +99,7 @@ def test_every_record_is_in_a_backup_before_its_topic_is_deleted(kafka, deletion
     assert at_deletion[1:] == [RECORDS]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("deletion", "kept"),
     [(BY_PATTERN, EVERY_TOPIC), (BY_NAME, {"tmp.b", "orders"})],
@@ -110,6 +112,7 @@ def test_topic_is_kept_if_its_records_cannot_be_backed_up(kafka, capsys, deletio
     assert "tmp.b was not deleted, because its backup failed" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 @EITHER_SELECTION
 def test_nothing_is_deleted_if_the_backup_directory_is_unusable(kafka, deletion) -> None:
     BACKUPS.touch()
@@ -117,6 +120,7 @@ def test_nothing_is_deleted_if_the_backup_directory_is_unusable(kafka, deletion)
     assert kafka.changes == []
 
 
+@pytest.mark.slow
 @EITHER_SELECTION
 @pytest.mark.parametrize(
     ("options", "fields"),
@@ -169,11 +173,13 @@ def test_trial_wrong_confirmation_or_unmatched_pattern_changes_nothing(kafka, li
     assert kafka.configs == dict.fromkeys(EVERY_TOPIC, OVERRIDES)
 
 
+@pytest.mark.slow
 def test_if_exists_skips_only_the_pattern_that_matches_nothing(kafka) -> None:
     assert run(f"{BY_PATTERN} --match missing* --if-exists") == ExitCode.DONE
     assert set(kafka.topics) == {"orders"}
 
 
+@pytest.mark.slow
 @EVERY_COMMAND
 def test_json_reports_the_change(kafka, capsys, line) -> None:
     assert run(f"{line} --json") == ExitCode.DONE

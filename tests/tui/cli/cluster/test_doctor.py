@@ -26,6 +26,7 @@ from tests.tui.cli.ktui_runner import ktui
 from tests.tui.clusters.known_clusters import profile
 
 
+@pytest.mark.slow
 def test_doctor_advises_checking_the_port_and_firewall_if_the_connection_is_refused() -> None:
     address = closed_port()
     done = ktui("doctor", "-b", address)
@@ -35,6 +36,7 @@ def test_doctor_advises_checking_the_port_and_firewall_if_the_connection_is_refu
     assert done.stdout.startswith("ktui ")
 
 
+@pytest.mark.slow
 def test_doctor_without_an_address_checks_the_installation() -> None:
     done = ktui("doctor")
     assert done.returncode == 0
@@ -42,12 +44,14 @@ def test_doctor_without_an_address_checks_the_installation() -> None:
         assert word in done.stdout
 
 
+@pytest.mark.slow
 def test_doctor_asks_for_a_broker_address_if_given_only_a_controller_address() -> None:
     done = ktui("doctor", "--bootstrap-controller", closed_port())
     assert done.returncode == 2
     assert "Add -b HOST:PORT" in done.stdout
 
 
+@pytest.mark.slow
 def test_doctor_fails_for_an_unreachable_controller() -> None:
     controller = closed_port()
     with Foreign() as server:
@@ -250,6 +254,7 @@ def test_inline_webhook_url_is_redacted() -> None:
     assert "HOOK" in redact_config('alerts = { env = "HOOK" }')
 
 
+@pytest.mark.slow
 def test_secret_redaction_is_not_quadratic_in_the_length_of_a_word() -> None:
     word = "token" * 40_000
     assert redact_config(f"{word}\n{word} = 1") == f"{word}\n{word} = ***\n"

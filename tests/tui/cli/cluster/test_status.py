@@ -122,6 +122,7 @@ def test_status_lists_unhealthy_partitions_in_order_of_severity() -> None:
     assert "Problems    6 partitions, showing the worst 2" in status_lines(snapshot, limit=2)
 
 
+@pytest.mark.slow
 def test_status_lists_the_twenty_worst_partitions_without_visiting_every_partition() -> None:
     snapshot = without_broker_2(large(1_000, 20))
     assert snapshot.topics.health.unhealthy  # Cache the count, which all callers share.

@@ -50,6 +50,7 @@ def many_profiles(directory: Path, count: int, limits: tuple[int, int]) -> tuple
         return limited_status(directory, config, limits)
 
 
+@pytest.mark.slow
 def test_all_profiles_status_limits_concurrency_to_stay_within_the_open_file_limit(tmp_path: Path) -> None:
     code, clusters = many_profiles(tmp_path, 20, (64, 64))
     assert (code, len(clusters)) == (0, 20)
@@ -58,6 +59,7 @@ def test_all_profiles_status_limits_concurrency_to_stay_within_the_open_file_lim
     }
 
 
+@pytest.mark.slow
 def test_time_spent_waiting_to_be_checked_does_not_count_toward_a_clusters_timeout(
     tmp_path: Path,
 ) -> None:
@@ -68,6 +70,7 @@ def test_time_spent_waiting_to_be_checked_does_not_count_toward_a_clusters_timeo
     assert {one["profile"]: one["error"] is None for one in clusters} == {"first": False, "second": True}
 
 
+@pytest.mark.slow
 def test_all_profiles_status_suggests_ulimit_if_file_descriptors_run_out(tmp_path: Path) -> None:
     code, (cluster,) = many_profiles(tmp_path, 1, (9, 9))
     assert code == 2
@@ -75,6 +78,7 @@ def test_all_profiles_status_suggests_ulimit_if_file_descriptors_run_out(tmp_pat
     assert "ulimit -n" in cluster["error"]
 
 
+@pytest.mark.slow
 def test_all_profiles_status_reports_authentication_required_instead_of_prompting(tmp_path: Path) -> None:
     with Foreign(NOTHING_OPTIONAL) as server, black_hole() as untouched:
         config = (
@@ -105,6 +109,7 @@ def test_all_profiles_status_reports_authentication_required_instead_of_promptin
     )
 
 
+@pytest.mark.slow
 def test_unhealthy_cluster_is_listed_first_and_sets_the_exit_code(tmp_path: Path) -> None:
     with (
         Foreign(NOTHING_OPTIONAL) as healthy,
@@ -127,6 +132,7 @@ def test_unhealthy_cluster_is_listed_first_and_sets_the_exit_code(tmp_path: Path
     assert "nearly full" in first
 
 
+@pytest.mark.slow
 def test_cluster_with_unreachable_advertised_addresses_is_listed_as_unknown(tmp_path: Path) -> None:
     address = closed_port()
     ports = dict.fromkeys((1, 2, 3), int(address.rpartition(":")[2]))
@@ -153,6 +159,7 @@ def test_all_profiles_option_is_rejected_if_combined_with_via_or_if_no_profile_e
         command_line().main([*words, "--all-profiles"], standalone_mode=False)
 
 
+@pytest.mark.slow
 def test_all_profiles_status_watch_keeps_reporting_one_cluster_while_another_hangs(tmp_path: Path) -> None:
     with Foreign(NOTHING_OPTIONAL) as server, black_hole() as hung:
         (tmp_path / "ktui").mkdir()

@@ -72,6 +72,7 @@ class WithMembers(Coordinator):
         return NO_TAGS + response(DESCRIBE, request.version, {"groups": groups})
 
 
+@pytest.mark.slow
 async def test_group_that_makes_no_progress_is_reported_as_stuck_only_if_it_has_members(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

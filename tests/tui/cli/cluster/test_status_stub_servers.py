@@ -38,6 +38,7 @@ async def status_of(server: Foreign, capsys: pytest.CaptureFixture[str]) -> tupl
     return code, document, capsys.readouterr().out
 
 
+@pytest.mark.slow
 async def test_broker_that_refuses_connections_fails_the_check_but_takes_no_partition_offline(
     closed_port: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -55,6 +56,7 @@ async def test_broker_that_refuses_connections_fails_the_check_but_takes_no_part
     assert (code, healthy) == (ExitCode.UNHEALTHY, ExitCode.DONE)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("width", "state"), [(80, "refusing"), (None, "not responding")])
 async def test_broker_table_says_refusing_like_the_console_but_a_pipe_keeps_its_word(
     closed_port: int,
@@ -82,6 +84,7 @@ async def test_status_reports_the_cluster_as_unreachable_if_all_advertised_ports
     assert f"broker 1 advertises 127.0.0.1:{closed_port}" in text.splitlines()[0]
 
 
+@pytest.mark.slow
 async def test_status_lists_advertised_addresses_that_never_respond(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -93,6 +96,7 @@ async def test_status_lists_advertised_addresses_that_never_respond(
     assert code == ExitCode.NO_CONNECTION
 
 
+@pytest.mark.slow
 async def test_full_disks_are_reported_if_brokers_report_disk_usage(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -107,6 +111,7 @@ async def test_full_disks_are_reported_if_brokers_report_disk_usage(
     assert unknown["not_looked_at"] == ["groups", "connectors", "disks"]
 
 
+@pytest.mark.slow
 async def test_status_reassignment_count_is_unknown_if_the_server_cannot_list_reassignments(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -118,6 +123,7 @@ async def test_status_reassignment_count_is_unknown_if_the_server_cannot_list_re
     assert "Could not read" not in text
 
 
+@pytest.mark.slow
 async def test_status_explains_that_the_server_does_not_report_min_insync_replicas(
     capsys: pytest.CaptureFixture[str],
 ) -> None:

@@ -77,6 +77,7 @@ def test_config_set_and_delete_build_a_single_change_for_all_named_resources(
     assert (changes, ended.exit_code) == (([], 2) if change is None else ([change], 0))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "has_hint"), [("retention.ms", True), ("--topic retention.ms", False), ("ordres", False)]
 )

@@ -32,6 +32,7 @@ def ktui(*words: str, home: Path | None = None) -> subprocess.CompletedProcess[s
     return run_command([sys.executable, "-m", "ktui", *words], env=environment)
 
 
+@pytest.mark.slow
 def test_connector_list_shows_running_and_failed_task_counts_in_text_and_json(stub: StubWorker) -> None:
     done = ktui("connector", "list", "--kafka-connect", stub.url)
     assert done.returncode == 0, done.stderr
@@ -82,6 +83,7 @@ def test_sink_connector_lag_is_shown_as_a_dash_if_no_offsets_are_committed() -> 
     assert lag_texts(GroupDetail("connect-good", partitions=(read,))) == ("2", "1m")
 
 
+@pytest.mark.slow
 def test_connector_describe_shows_why_a_task_failed_without_revealing_secrets(stub: StubWorker) -> None:
     done = ktui("connector", "describe", "bad", "--kafka-connect", stub.url)
     assert done.stdout.splitlines()[1] == "task 1 failed: no bucket orders (LoginException)"
@@ -150,6 +152,7 @@ def test_unknown_connector_or_invalid_worker_url_prints_a_one_line_error(stub: S
     )
 
 
+@pytest.mark.slow
 def test_connector_validate_reports_config_errors_without_secrets(stub: StubWorker, tmp_path: Path) -> None:
     stub.required = {"bucket": "Where it writes."}
     file = tmp_path / "c.json"
@@ -171,6 +174,7 @@ def test_connector_validate_reports_config_errors_without_secrets(stub: StubWork
     assert ktui("connector", "validate", "new", str(tmp_path / "none"), *at).returncode == 2
 
 
+@pytest.mark.slow
 def test_connector_offsets_prints_sink_and_source_offsets_without_secrets(stub: StubWorker) -> None:
     stub.offsets = [
         {"partition": {"kafka_topic": "a", "kafka_partition": 3}, "offset": {"kafka_offset": 42}},

@@ -101,6 +101,7 @@ async def test_connector_is_reported_as_failed_if_its_worker_has_left_the_connec
     assert message in capsys.readouterr().out.splitlines()
 
 
+@pytest.mark.slow
 async def test_status_still_shows_the_brokers_if_the_connect_worker_hangs(
     stub: StubWorker, shown: dict[str, ClusterSnapshot], capsys: pytest.CaptureFixture[str]
 ) -> None:

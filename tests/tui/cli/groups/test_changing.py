@@ -126,6 +126,7 @@ async def test_exported_offsets_can_be_used_as_the_input_file_of_a_later_reset(
     assert again.listed == {("orders", 0): 9, ("orders", 1): 9}
 
 
+@pytest.mark.slow
 async def test_multi_group_reset_changes_nothing_if_any_group_has_members(
     kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -155,6 +156,7 @@ async def test_multi_group_reset_changes_nothing_if_permission_on_one_group_is_m
     assert capsys.readouterr().err.endswith("ktui: not changed: audit\n")
 
 
+@pytest.mark.slow
 async def test_failed_offset_reset_lists_the_groups_left_unchanged(
     kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:

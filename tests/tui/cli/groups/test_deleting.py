@@ -43,6 +43,7 @@ def kafka(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> SimulatedCluster:
     return kafka
 
 
+@pytest.mark.slow
 async def test_group_delete_deletes_several_groups_if_each_name_is_confirmed(
     kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -50,6 +51,7 @@ async def test_group_delete_deletes_several_groups_if_each_name_is_confirmed(
     assert (capsys.readouterr().out, kafka.groups) == ("Deleted 2 groups.\n", {})
 
 
+@pytest.mark.slow
 async def test_group_delete_shows_every_group_in_one_prompt(
     kafka: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -73,6 +75,7 @@ async def test_group_delete_requires_confirmation_of_every_group(
     assert len(kafka.groups) == 2
 
 
+@pytest.mark.slow
 async def test_group_delete_deletes_nothing_if_one_group_is_missing_active_or_protected(
     kafka: SimulatedCluster,
 ) -> None:
@@ -88,6 +91,7 @@ async def test_group_delete_deletes_nothing_if_one_group_is_missing_active_or_pr
     assert len(kafka.groups) == 2
 
 
+@pytest.mark.slow
 async def test_group_delete_exits_4_if_only_some_groups_were_deleted(
     kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:

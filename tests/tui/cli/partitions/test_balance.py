@@ -82,6 +82,7 @@ def interrupt_a_balance(cluster: UnevenCluster) -> None:
     assert cluster.throttles
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--dry-run",), ("--read-only",)])
 def test_balance_only_prints_its_plan_if_the_execute_flag_is_omitted(
     cluster: UnevenCluster, capsys: Capture, options: tuple[str, ...]
@@ -99,6 +100,7 @@ def test_balance_only_prints_its_plan_if_the_execute_flag_is_omitted(
     assert {path.name for path in cluster.state_directory.glob("*")} <= {"ktui.log"}
 
 
+@pytest.mark.slow
 def test_balance_json_and_saved_plan_file_contain_the_same_reassignments(
     cluster: UnevenCluster, capsys: Capture, tmp_path: Path
 ) -> None:
@@ -125,6 +127,7 @@ def test_balance_json_and_saved_plan_file_contain_the_same_reassignments(
     }
 
 
+@pytest.mark.slow
 def test_save_plan_option_overwrites_an_earlier_plan_but_refuses_an_unrelated_file(
     cluster: UnevenCluster, capsys: Capture, tmp_path: Path
 ) -> None:
@@ -139,6 +142,7 @@ def test_save_plan_option_overwrites_an_earlier_plan_but_refuses_an_unrelated_fi
     assert len(read_reassignment_file(path)) == 3
 
 
+@pytest.mark.slow
 def test_resumed_balance_shows_the_bytes_to_move_as_unknown_if_a_partition_size_is_unknown(
     cluster: UnevenCluster, capsys: Capture
 ) -> None:
@@ -157,6 +161,7 @@ def test_resumed_balance_shows_the_bytes_to_move_as_unknown_if_a_partition_size_
     assert capsys.readouterr().out.endswith("1 partition of 1 topic, size unknown.\n")
 
 
+@pytest.mark.slow
 def test_executed_balance_evens_out_replicas_so_a_second_run_moves_nothing(
     cluster: UnevenCluster, capsys: Capture
 ) -> None:
@@ -183,6 +188,7 @@ def test_balance_warns_and_moves_nothing_if_disk_usage_cannot_get_under_the_limi
     assert cluster.started == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [("--resume",), ("--resume", "--execute", "--throttle", "7M")])
 def test_new_balance_is_refused_until_the_interrupted_balance_is_resumed(
     cluster: UnevenCluster, capsys: Capture, options: tuple[str, ...]
@@ -204,6 +210,7 @@ def test_new_balance_is_refused_until_the_interrupted_balance_is_resumed(
     assert (last["operation"], last["parameters"]["run"]) == ("resume-balance", first["parameters"]["run"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("flag", ["--resume", "--cancel"])
 def test_read_only_mode_refuses_to_resume_or_cancel_an_interrupted_balance(
     cluster: UnevenCluster, flag: str
@@ -214,6 +221,7 @@ def test_read_only_mode_refuses_to_resume_or_cancel_an_interrupted_balance(
     assert len(cluster.copying) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("flag", ["--resume", "--cancel"])
 def test_interrupted_balance_cannot_be_resumed_or_cancelled_on_a_different_cluster(
     cluster: UnevenCluster, capsys: Capture, flag: str
@@ -226,6 +234,7 @@ def test_interrupted_balance_cannot_be_resumed_or_cancelled_on_a_different_clust
     assert (len(cluster.started), len(cluster.copying), bool(cluster.throttles)) == (1, 1, True)
 
 
+@pytest.mark.slow
 def test_cancelling_a_balance_removes_the_reassignment_and_the_throttle(
     cluster: UnevenCluster, capsys: Capture
 ) -> None:
@@ -261,6 +270,7 @@ def test_invalid_balance_options_are_usage_errors(options: tuple[str, ...], mess
         run(*options)
 
 
+@pytest.mark.slow
 def test_balance_exits_2_for_unusable_arguments_such_as_an_unknown_broker(
     cluster: UnevenCluster, capsys: Capture, tmp_path: Path
 ) -> None:

@@ -112,6 +112,7 @@ async def test_streamed_table_equals_the_short_one(
     assert capsys.readouterr().out == short
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("output", [{}, {"as_json": True}, {"as_csv": True}])
 async def test_memory_does_not_grow_with_the_output(
     output: dict[str, bool], serve: Serve, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -6,11 +6,15 @@ import re
 from datetime import UTC, datetime
 from pathlib import Path
 
+import pytest
+
 from ktui.adapters import recordings
 from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
 from ktui.tui.cli.recordings.replay import LEAD_S, seek_before_first_problem
 from tests.tui.views.replay_console import replay
+
+pytestmark = pytest.mark.slow
 
 DEMO = Path(recordings.__file__).with_name("demo.ktui")
 

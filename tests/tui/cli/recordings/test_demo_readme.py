@@ -6,6 +6,8 @@ import re
 import sys
 from pathlib import Path
 
+import pytest
+
 from tests.support.programs.terminal import Terminal
 
 README = Path(__file__).parents[4] / "README.md"
@@ -46,6 +48,7 @@ def test_steps_are_those_of_the_readme() -> None:
     assert typed == [typed for typed, _ in STEPS]
 
 
+@pytest.mark.slow
 def test_every_step_works_in_the_demo() -> None:
     with Terminal([sys.executable, "-c", PLAIN_KTUI, "demo", "--utc"], columns=120, rows=40) as terminal:
         terminal.wait_for("DEMO", 60)

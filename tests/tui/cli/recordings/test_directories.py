@@ -23,6 +23,7 @@ from tests.tui.cli.ktui_runner import ktui
 from tests.tui.scripted_feed import ScriptedFeed
 
 
+@pytest.mark.slow
 def test_replaying_a_directory_prints_the_recorded_problems_of_groups_and_connectors(
     tmp_path: Path,
 ) -> None:
@@ -33,12 +34,14 @@ def test_replaying_a_directory_prints_the_recorded_problems_of_groups_and_connec
     assert "warehouse" in done.stdout
 
 
+@pytest.mark.slow
 def test_record_command_rejects_the_keep_option_unless_recording_to_a_directory(tmp_path: Path) -> None:
     done = ktui("record", str(tmp_path / "r"), "--keep", "7d", "-b", closed_port())
     assert (done.returncode != 0, list(tmp_path.iterdir())) == (True, [])
     assert "--keep requires a directory" in done.stderr
 
 
+@pytest.mark.slow
 def test_console_keeps_its_cluster_connection_when_it_returns_from_a_replay(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -48,6 +48,7 @@ def path(tmp_path: Path, recorded: bytes) -> Path:
     return made
 
 
+@pytest.mark.slow
 def test_replay_without_a_terminal_prints_the_last_recorded_status_with_utc_times(path: Path) -> None:
     done = ktui("replay", str(path), TZ="Asia/Kolkata")
     assert (done.returncode, done.stderr) == (1, "")
@@ -81,6 +82,7 @@ def test_replay_interprets_the_start_time_as_utc(path: Path) -> None:
     assert ", showing 2023-11-14T22:14:00+00:00\n" in done.stdout
 
 
+@pytest.mark.slow
 def test_replay_warns_and_shows_the_start_if_the_given_time_precedes_the_recording(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "-1h", TZ="UTC")
     assert (
@@ -90,6 +92,7 @@ def test_replay_warns_and_shows_the_start_if_the_given_time_precedes_the_recordi
     assert ", showing 2023-11-14T22:13:21+00:00\n" in done.stdout
 
 
+@pytest.mark.slow
 def test_replay_of_a_metadata_log_directory_suggests_the_metadata_log_option(tmp_path: Path) -> None:
     for directory in (tmp_path, tmp_path / "__cluster_metadata-0"):
         directory.mkdir(exist_ok=True)
@@ -102,12 +105,14 @@ def test_replay_of_a_metadata_log_directory_suggests_the_metadata_log_option(tmp
         )
 
 
+@pytest.mark.slow
 def test_replay_prints_the_state_at_a_given_time(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "+30s")
     assert (done.returncode, done.stderr) == (0, "")
     assert "3 of 3 up" in done.stdout
 
 
+@pytest.mark.slow
 def test_replay_of_a_truncated_recording_prints_a_warning_and_exits_0(path: Path, recorded: bytes) -> None:
     path.write_bytes(recorded[:-10])
     done = ktui("replay", str(path), "--from", "start")
@@ -146,6 +151,7 @@ def test_empty_invalid_or_missing_recording_is_a_one_line_error(
     assert done.stderr.count("\n") == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -165,6 +171,7 @@ def test_record_and_replay_usage_errors_exit_2(path: Path, arguments: list[str],
     assert message in done.stderr
 
 
+@pytest.mark.slow
 def test_record_command_does_not_overwrite_a_file_that_is_not_a_recording(tmp_path: Path) -> None:
     thesis = tmp_path / "thesis.txt"
     thesis.write_text("my thesis")
@@ -182,6 +189,7 @@ def test_recording_an_unreachable_cluster_leaves_no_file(tmp_path: Path) -> None
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.slow
 def test_demo_prints_text_when_there_is_no_terminal() -> None:
     done = ktui("demo")
     assert (done.returncode, done.stderr) == (0, "")

@@ -46,6 +46,7 @@ def test_pasted_line_break_does_not_split_the_typed_record(key, stored):
     assert lines == [stored]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 def test_screen_and_record_match_the_edits_on_a_line_that_spans_rows(seed):
     screen = pyte.Screen(10, 12)

@@ -73,6 +73,7 @@ async def values(records: InputRecords) -> list[bytes | None]:
     return [value async for batch in records if batch is not None for value in batch.values]
 
 
+@pytest.mark.slow
 async def test_produce_splits_input_lines_regardless_of_chunk_boundaries() -> None:
     text = b"\xef\xbb\xbfone\ntwo\r\n\nfour\xff\nlast"
     expected = [b"one", b"two", b"", b"four\xff", b"last"]
@@ -113,6 +114,7 @@ async def test_interrupted_produce_discards_a_truncated_last_input_line() -> Non
     assert (task.cancelled(), seen) == (True, [b"whole"])
 
 
+@pytest.mark.slow
 async def test_produce_stops_reading_once_a_line_exceeds_the_record_size_limit() -> None:
     pieces = iter([b"one\n", *[b"x" * (MAX_DECOMPRESSED_BYTES * 3 // 5)] * 9])
     records = InputRecords(

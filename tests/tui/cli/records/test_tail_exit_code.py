@@ -79,6 +79,7 @@ async def test_records_of_an_open_transaction_are_not_missing_and_not_awaited(ru
     assert await run(spec) == (0, 10, ["uncommitted"])
 
 
+@pytest.mark.slow
 @EVERY_READ
 @pytest.mark.parametrize(
     ("open_for_s", "result"), [(WAIT_S - 2, (0, 12, [])), (WAIT_S + 2, (2, 10, ["open-transaction"]))]
@@ -129,6 +130,7 @@ async def test_one_partition_is_awaited_while_another_is_read_past_its_open_tran
     assert await run(SPEC) == (0, 12, ["uncommitted"])
 
 
+@pytest.mark.slow
 async def test_long_backlog_of_committed_transactions_is_missing(run, log, monkeypatch):
     monkeypatch.setattr(held_back, "MAX_COMMITTED_BATCHES", 1)
     log.begin_transaction()
@@ -137,6 +139,7 @@ async def test_long_backlog_of_committed_transactions_is_missing(run, log, monke
     assert await run(SPEC) == (2, 10, ["open-transaction"])
 
 
+@pytest.mark.slow
 async def test_wait_ends_when_only_the_next_open_transaction_is_left(run, log):
     log.begin_transaction()
     log.append(PLAIN)
@@ -151,12 +154,14 @@ async def test_wait_ends_when_only_the_next_open_transaction_is_left(run, log):
     assert await run(SPEC) == (0, 12, ["uncommitted"])
 
 
+@pytest.mark.slow
 async def test_incomplete_result_can_be_accepted(run, log):
     log.begin_transaction()
     log.append(PLAIN)
     assert await run(SPEC, "--allow-incomplete") == (0, 10, ["open-transaction"])
 
 
+@pytest.mark.slow
 @EVERY_READ
 @pytest.mark.parametrize(("options", "code"), [((), 2), (("--allow-incomplete",), 0)])
 async def test_partition_without_a_leader_makes_the_result_incomplete(run, log, spec, options, code):
@@ -164,6 +169,7 @@ async def test_partition_without_a_leader_makes_the_result_incomplete(run, log, 
     assert await run(spec, *options) == (code, 5, ["unavailable"])
 
 
+@pytest.mark.slow
 @EVERY_READ
 @pytest.mark.usefixtures("run")
 async def test_wait_for_a_leader_is_announced_once_and_outlasts_a_restart(cluster, log, capfd, spec):
@@ -183,6 +189,7 @@ async def test_wait_for_a_leader_is_announced_once_and_outlasts_a_restart(cluste
     assert "Cannot read" not in capfd.readouterr().err
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("run")
 async def test_short_election_is_not_announced(cluster, log, capfd):
     log.leader = -1
@@ -191,6 +198,7 @@ async def test_short_election_is_not_announced(cluster, log, capfd):
     assert "Cannot read" not in capfd.readouterr().err
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("run")
 async def test_json_summary_stays_alone_on_standard_error_after_a_wait(cluster, log, capfd):
     log.leader = -1
@@ -199,6 +207,7 @@ async def test_json_summary_stays_alone_on_standard_error_after_a_wait(cluster, 
     assert json.loads(capfd.readouterr().err)["matched"] == 10
 
 
+@pytest.mark.slow
 async def test_longer_timeout_outlasts_a_long_election(run, log):
     log.leader = -1
     asyncio.get_running_loop().call_later(25, setattr, log, "leader", 1)
@@ -231,6 +240,7 @@ async def test_avro_key_needs_no_registry_if_it_is_typed_as_printed(run, log, sp
     assert await run(replace(spec, filter=parse_filter(f"key={key}", 0), detects_keys=True)) == result
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("is_offline", "advice"), [(False, "Set up a format"), (True, "Run the command again")]
 )
@@ -279,6 +289,7 @@ async def test_last_records_count_those_that_a_wait_releases(cluster, log, capfd
     assert await last_offsets(cluster, capfd, count) == list(range(8))[-count:]
 
 
+@pytest.mark.slow
 async def test_last_records_before_a_hanging_transaction_are_printed_after_one_wait(run, log):
     log.begin_transaction()
     log.append(PLAIN)

@@ -57,6 +57,7 @@ async def test_tail_json_includes_the_decoded_avro_key_even_if_the_key_format_is
     assert json.loads(line)["decoded"]["key"] == {"id": 7}
 
 
+@pytest.mark.slow
 async def test_tail_writes_records_with_large_decompressed_values_one_at_a_time() -> None:
     value = gzip.compress(b"x" * (2 << 20))
     writes = await json_writes([record(n, value=value) for n in range(3)], AUTO_FORMATS)

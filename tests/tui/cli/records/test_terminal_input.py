@@ -2,7 +2,11 @@ from __future__ import annotations
 
 import sys
 
+import pytest
+
 from tests.support.programs.terminal import Terminal
+
+pytestmark = pytest.mark.slow
 
 SCRIPT = """
 import asyncio

@@ -183,6 +183,7 @@ def test_sandbox_status_suggests_the_down_command_if_the_owning_ktui_process_is_
     assert load_state(directory) is not None
 
 
+@pytest.mark.slow
 def test_sandbox_up_prints_an_install_command_if_optional_dependencies_are_missing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -45,6 +45,7 @@ def document(stub: StubRegistry | StatefulRegistry, *words: str) -> object:
     return json.loads(done.stdout)
 
 
+@pytest.mark.slow
 def test_schema_list_prints_text_json_and_csv(stub: StubRegistry) -> None:
     stub.responses["/subjects"].append("gone-meanwhile")
     assert run(stub, "list").stdout.splitlines() == [
@@ -64,6 +65,7 @@ def test_schema_list_prints_text_json_and_csv(stub: StubRegistry) -> None:
     ]
 
 
+@pytest.mark.slow
 def test_schema_list_with_the_names_option_sends_a_single_registry_request(stub: StubRegistry) -> None:
     assert run(stub, "list", "--names").stdout.splitlines() == ["orders-value", "shop.Item"]
     unknown = {"type": None, "versions": None, "compatibility": None}
@@ -87,6 +89,7 @@ def test_schema_show_prints_numbers_exactly_as_registered() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_schema_show_prints_only_the_schema_text_of_the_latest_or_requested_version(
     stub: StubRegistry,
 ) -> None:
@@ -144,6 +147,7 @@ def test_schema_compatibility_prints_the_effective_level(stub: StubRegistry) -> 
     assert (invalid.returncode, "STRICT" in invalid.stderr) == (2, True)
 
 
+@pytest.mark.slow
 def test_schema_list_shows_all_subjects_even_if_reading_one_returns_http_403(stub: StubRegistry) -> None:
     stub.responses["/subjects/shop.Item/versions/latest"] = 403
     done = run(stub, "list")
@@ -155,6 +159,7 @@ def test_schema_list_shows_all_subjects_even_if_reading_one_returns_http_403(stu
     assert done.stderr.startswith("ktui: could not read shop.Item: the registry returned HTTP 403\n")
 
 
+@pytest.mark.slow
 def test_schema_list_shows_all_subjects_even_if_a_name_with_a_slash_returns_http_404(
     stub: StubRegistry,
 ) -> None:
@@ -173,6 +178,7 @@ def test_schema_list_shows_all_subjects_even_if_a_name_with_a_slash_returns_http
     )
 
 
+@pytest.mark.slow
 def test_schema_list_prints_the_first_rows_before_all_subjects_load() -> None:
     with StatefulRegistry() as server:
         names = [f"topic-{number:02}-value" for number in range(50)]
@@ -186,6 +192,7 @@ def test_schema_list_prints_the_first_rows_before_all_subjects_load() -> None:
             process.terminate()
 
 
+@pytest.mark.slow
 def test_schema_diff_lists_added_and_removed_fields(stub: StubRegistry) -> None:
     assert run(stub, "diff", "orders-value").stdout == "+ currency: string, default EUR\n"
     assert run(stub, "diff", "orders-value", "2", "1").stdout == "- currency: string, default EUR\n"
@@ -197,6 +204,7 @@ def test_schema_diff_lists_added_and_removed_fields(stub: StubRegistry) -> None:
     assert "only one version" in run(stub, "diff", "shop.Item").stderr
 
 
+@pytest.mark.slow
 def test_schema_check_reports_whether_a_file_is_compatible(stub: StubRegistry, tmp_path: Path) -> None:
     file = tmp_path / "order.avsc"
     file.write_text(json.dumps(order(CURRENCY, {"name": "shop", "type": "string"})), encoding="utf-8-sig")
@@ -234,6 +242,7 @@ def test_schema_list_reports_why_a_registry_request_failed(stub: StubRegistry) -
     assert (done.returncode, done.stderr) == (2, "ktui: the registry returned HTTP 401\n")
 
 
+@pytest.mark.slow
 def test_schema_list_exits_2_if_no_schema_registry_is_configured() -> None:
     done = run_command(ktui("schema", "list"))
     assert done.returncode == 2
@@ -260,6 +269,7 @@ def test_avro_schema_in_a_json_file_is_registered_as_avro(tmp_path: Path) -> Non
         assert [version.schema for version in registry.versions] == [{"schema": json.dumps(order())}]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("typed", "may_list"), [("orders", True), ("order-value", True), ("orders", False)])
 def test_schema_check_fails_for_a_mistyped_subject(stub, tmp_path, typed, may_list) -> None:
     (file := tmp_path / "order.avsc").write_text(json.dumps(order()))

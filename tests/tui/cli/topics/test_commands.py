@@ -238,6 +238,7 @@ async def test_topic_create_refuses_a_name_that_collides_with_an_existing_topic(
         await create(stage, "..consumer.offsets")
 
 
+@pytest.mark.slow
 async def test_topic_create_exits_4_if_a_new_partition_gets_no_leader(
     stage: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -266,6 +267,7 @@ def two(stage: Stage) -> Stage:
     return stage
 
 
+@pytest.mark.slow
 async def test_topic_delete_succeeds_when_each_name_is_confirmed(
     two: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -294,6 +296,7 @@ async def test_topic_delete_with_a_backup_prints_the_restore_command(
     ]
 
 
+@pytest.mark.slow
 async def test_multi_topic_delete_stops_at_the_first_failure_and_lists_the_remaining_topics(
     two: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -313,6 +316,7 @@ async def test_multi_topic_delete_stops_at_the_first_failure_and_lists_the_remai
     assert captured.err.splitlines()[-1] == "ktui: not deleted: b, c"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("confirmed", "kept"), [(["a", "b"], []), (["a"], ["b"])])
 async def test_slow_multi_topic_delete_refuses_an_outdated_plan_only_after_a_prompt(
     two: Stage, confirmed: list[str], kept: list[str], monkeypatch: pytest.MonkeyPatch
@@ -337,6 +341,7 @@ async def test_topic_delete_without_a_terminal_deletes_nothing_unless_every_topi
     assert two.kafka.changes == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("typed", ["a\nb\n", "a\nb"])
 async def test_topic_delete_asks_for_each_name_on_a_terminal(
     two: Stage, typed: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
@@ -372,6 +377,7 @@ async def test_multi_topic_delete_deletes_nothing_if_a_topic_does_not_exist(two:
     assert two.kafka.changes == []
 
 
+@pytest.mark.slow
 async def test_topic_delete_exits_4_if_a_zookeeper_cluster_only_queues_the_deletion(
     two: Stage, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -389,6 +395,7 @@ def test_topic_description_lists_its_leaderless_partitions() -> None:
     assert seen.leaderless == (0,)
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["words[029]-*"])
 @pytest.mark.parametrize(
     ("words", "code", "message"),

@@ -127,6 +127,7 @@ def test_different_keys_are_counted_separately_even_if_they_are_masked(
     assert [(key["key"], key["share"]) for key in document["keys"]] == [("***", 0.75), ("***", 0.25)]
 
 
+@pytest.mark.slow
 def test_topic_keys_reports_how_much_of_the_topic_the_sample_covers(
     cluster: TwoBrokerCluster, run: Run
 ) -> None:

@@ -70,6 +70,7 @@ def typing(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
     return types
 
 
+@pytest.mark.slow
 def test_scram_password_can_be_read_from_a_file_or_from_the_output_of_a_command(
     kafka: SimulatedCluster, tmp_path: Path
 ) -> None:

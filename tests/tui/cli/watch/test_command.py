@@ -168,6 +168,7 @@ async def test_a_test_alert_goes_once_to_each_receiver(
     assert [one["error"] for one in reported] == ["connection refused", "it exited with status 1"]
 
 
+@pytest.mark.slow
 def test_watch_keeps_running_when_a_cluster_is_unreachable_or_needs_a_password_prompt(tmp_path: Path) -> None:
     at = f'bootstrap_servers = ["{closed_port()}"]'
     login = '{ "security.protocol" = "SASL_SSL", "sasl.username" = "u", "sasl.password" = { prompt = true } }'
@@ -189,6 +190,7 @@ def test_watch_keeps_running_when_a_cluster_is_unreachable_or_needs_a_password_p
     assert "Traceback" not in watch.printed
 
 
+@pytest.mark.slow
 def test_watch_keeps_monitoring_and_retries_when_an_alert_receiver_file_is_unreadable(tmp_path: Path) -> None:
     at = f'bootstrap_servers = ["{closed_port()}"]'
     config = f'[profiles.prod]\n{at}\n[profiles.staging]\n{at}\nalerts = [{{ file = "staging.url" }}]'
@@ -205,6 +207,7 @@ def test_watch_keeps_monitoring_and_retries_when_an_alert_receiver_file_is_unrea
     assert "s3cret" not in watch.printed
 
 
+@pytest.mark.slow
 def test_watch_exits_2_if_the_alert_receiver_file_of_its_only_profile_is_unreadable() -> None:
     profile = f'[profiles.a]\nbootstrap_servers = ["{closed_port()}"]\nalerts = [{{ file = "absent.url" }}]'
     config_path().parent.mkdir(parents=True)

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import os
 
+import pytest
+
 from ktui.tui.cli.watch.printer import BackgroundPrinter
 
 
+@pytest.mark.slow
 def test_watch_drops_and_counts_excess_output_lines_while_its_pipe_is_blocked() -> None:
     reading, writing = os.pipe()
     printer = BackgroundPrinter(writing, limit=2)

@@ -7,6 +7,8 @@ import pytest
 from tests.tui.builders import kraft, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 
+pytestmark = pytest.mark.slow
+
 
 async def test_details_panel_shows_the_impact_when_the_selected_broker_goes_down() -> None:
     async with console(small(), size=(120, 40)) as ui:

@@ -34,6 +34,7 @@ def map_cells(ui: Console) -> dict[str, list[str]]:
     }
 
 
+@pytest.mark.slow
 async def test_placement_map_marks_a_dead_brokers_column_as_failed_and_shows_the_new_leaders() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as ui:
         await ui.until(lambda: "invoices" in map_cells(ui))
@@ -71,6 +72,7 @@ def titles(snapshot: ClusterSnapshot) -> list[str]:
     return [each.names[-1] for each in choose_layout(snapshot, 79).columns]
 
 
+@pytest.mark.slow
 def test_placement_map_has_one_column_per_rack_if_there_are_too_many_brokers() -> None:
     assert titles(racked(6)) == ["1", "4", "2", "5", "3", "6"]
     many = racked(100)
@@ -89,6 +91,7 @@ def test_placement_map_fits_all_brokers_into_the_available_width_if_none_has_a_r
     assert 2 + sum(spec.width + 1 for spec in layout.specs) <= width
 
 
+@pytest.mark.slow
 async def test_pressing_enter_on_a_cell_of_the_placement_map_lists_its_partitions() -> None:
     rows = [partition(0, (1,)), partition(1, (2,)), partition(2, (2, 3))]
     async with console(kraft([topic("a", rows), topic("ab")]), size=TALL, first_screen="brokers") as ui:
@@ -105,6 +108,7 @@ async def test_pressing_enter_on_a_cell_of_the_placement_map_lists_its_partition
         await ui.until(lambda: ui.lines[2].startswith("Broker 2"))
 
 
+@pytest.mark.slow
 async def test_filter_matches_topics_instead_of_brokers_while_the_placement_map_has_focus() -> None:
     async with console(small(), size=TALL, first_screen="brokers") as ui:
         await ui.until(lambda: "orders" in map_cells(ui))
@@ -115,6 +119,7 @@ async def test_filter_matches_topics_instead_of_brokers_while_the_placement_map_
         await ui.until(lambda: "orders" in map_cells(ui))
 
 
+@pytest.mark.slow
 async def test_click_selects_a_placement_map_cell() -> None:
     async with console(small(), size=TALL, first_screen="brokers") as ui:
         await ui.until(lambda: "orders" in map_cells(ui))
@@ -123,6 +128,7 @@ async def test_click_selects_a_placement_map_cell() -> None:
         await ui.until(lambda: "orders on broker 3" in ui.text)
 
 
+@pytest.mark.slow
 async def test_placement_map_orders_topics_by_severity_then_by_affected_partitions() -> None:
     def degraded(name: str, count: int, isr: tuple[int, ...]) -> Topic:
         return topic(name, [partition(index, (1, 2, 3), isr) for index in range(count)])
@@ -136,6 +142,7 @@ async def test_placement_map_orders_topics_by_severity_then_by_affected_partitio
         await ui.until(lambda: [name[0] for name in map_cells(ui)] == list("dcbae"))
 
 
+@pytest.mark.slow
 async def test_placement_map_cell_shows_a_bar_and_a_count_if_its_partitions_do_not_fit() -> None:
     async with console(
         without_broker_2(kraft([topic("wide", 300)])), size=TALL, first_screen="brokers"
@@ -148,6 +155,7 @@ async def test_placement_map_cell_shows_a_bar_and_a_count_if_its_partitions_do_n
         ]
 
 
+@pytest.mark.slow
 async def test_enter_on_a_rack_lists_the_partitions_on_any_of_its_brokers() -> None:
     async with console(racked(100), size=TALL, first_screen="brokers") as ui:
         await ui.until(lambda: "audit" in map_cells(ui))
@@ -170,6 +178,7 @@ def test_shortened_placement_map_legend_keeps_the_failure_symbols() -> None:
     assert "".join(run.text for run in legend(set(Role), 25)) == "! out of sync  ✕ down"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [3, 6, 12])
 async def test_small_terminal_shows_either_the_outage_impact_or_the_placement_map(count: int) -> None:
     async with console(without(racked(count), {2}), first_screen="brokers") as ui:
@@ -182,6 +191,7 @@ async def test_small_terminal_shows_either_the_outage_impact_or_the_placement_ma
         await ui.until(lambda: "Broker 2 down" in ui.text and not map_cells(ui))
 
 
+@pytest.mark.slow
 async def test_tab_key_focuses_the_placement_map_even_before_it_is_drawn() -> None:
     async with console(small()) as ui:
         for key in ("2", "tab"):
@@ -191,6 +201,7 @@ async def test_tab_key_focuses_the_placement_map_even_before_it_is_drawn() -> No
         await ui.until(lambda: "All topics on broker 2" in ui.text)
 
 
+@pytest.mark.slow
 async def test_unfocused_placement_map_shows_the_affected_topics_first_after_a_broker_fails() -> None:
     topics = [topic("audit", [partition(0, (1,))]), *(topic(f"t{index:02}") for index in range(30))]
     async with console(kraft(topics), size=TALL, first_screen="brokers") as ui:
@@ -202,6 +213,7 @@ async def test_unfocused_placement_map_shows_the_affected_topics_first_after_a_b
         assert next(iter(map_cells(ui))) == "t00"
 
 
+@pytest.mark.slow
 async def test_partition_list_of_a_placement_map_cell_can_be_narrowed_to_leaders() -> None:
     rows = [partition(0, (1, 2)), partition(1, (2, 1))]
     async with console(kraft([topic("a", rows)]), size=TALL, first_screen="brokers") as ui:
@@ -213,6 +225,7 @@ async def test_partition_list_of_a_placement_map_cell_can_be_narrowed_to_leaders
         assert ui.app.pages.view.table.cursor_key == ("a", 1)
 
 
+@pytest.mark.slow
 async def test_t_key_tails_the_topic_selected_in_the_placement_map() -> None:
     async with console(small(), size=(120, 40), first_screen="brokers") as ui:
         await ui.until(lambda: "invoices" in map_cells(ui))

@@ -11,6 +11,8 @@ from ktui.tui.resources.brokers import SelectedBroker
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(("keys", "chosen"), [((), 2), (("j",), 1)], ids=["untouched", "a key was pressed"])
 async def test_cursor_jumps_to_the_missing_broker_after_loading_unless_the_user_pressed_a_key(

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.tui.builders import small
 from tests.tui.harness import console
+
+pytestmark = pytest.mark.slow
 
 
 async def test_pressing_y_twice_on_a_broker_row_copies_the_broker_address():

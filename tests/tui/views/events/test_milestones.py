@@ -32,6 +32,7 @@ def texts(rows: EventRows) -> list[str]:
     return [" ".join(map(plain, rows.row(index).cells[1:3])) for index in range(rows.count)]
 
 
+@pytest.mark.slow
 def test_each_stage_of_a_broker_outage_is_listed_in_its_own_row(
     timeline: TimelineSnapshot,
 ) -> None:
@@ -43,6 +44,7 @@ def test_each_stage_of_a_broker_outage_is_listed_in_its_own_row(
     assert "ISR shrinks" in departure
 
 
+@pytest.mark.slow
 def test_expanded_leader_election_event_lists_the_individual_leader_changes(
     timeline: TimelineSnapshot,
 ) -> None:

@@ -8,6 +8,8 @@ from ktui.tui.views.help.menu import ActionMenu
 from tests.tui.builders import kraft, small, topic
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 
 async def test_action_menu_of_every_main_screen_fits_on_one_page():
     async with console(small()) as ui:

@@ -21,6 +21,7 @@ def test_help_text_of_every_screen_fits_80_columns(screen: str) -> None:
         assert len(plain(line)) <= 78, plain(line)
 
 
+@pytest.mark.slow
 async def test_help_shows_the_screen_description_and_custom_key_bindings() -> None:
     async with console(small(), size=(80, 40), keymap={"chart": "f5"}) as shown:
         await shown.press("3", "question_mark", "tab")
@@ -29,6 +30,7 @@ async def test_help_shows_the_screen_description_and_custom_key_bindings() -> No
         assert "by name" in shown.text
 
 
+@pytest.mark.slow
 async def test_help_shows_the_legend_then_the_current_screens_keys_then_the_list_of_screens() -> None:
     async with console(small(), size=(80, 60)) as shown:
         await shown.press("3", "question_mark", "tab")

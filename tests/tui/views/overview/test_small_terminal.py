@@ -19,6 +19,8 @@ from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.harness import Console, console
 from tests.tui.rate_builders import rates
 
+pytestmark = pytest.mark.slow
+
 NAMES = [f"topic-{letter}" for letter in "abcdefghijkl"]
 TOPICS = [topic(name, 3) for name in NAMES]
 GROUP = "route-optimizer-telemetry-ingest-prod"

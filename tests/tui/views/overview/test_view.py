@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.cluster.model import ReadFailure
 from tests.tui.builders import NOW, without_broker_2
 from tests.tui.harness import console
 from tests.tui.states import zookeeper_lost
 
 
+@pytest.mark.slow
 async def test_overview_shows_one_ordered_recovery_plan_if_zookeeper_and_a_broker_are_both_down() -> None:
     lost = zookeeper_lost().snapshot
     withheld = ReadFailure(

@@ -103,6 +103,7 @@ def test_no_broker_is_considered_down_until_the_broker_list_has_loaded() -> None
     assert BrokerStates.from_brokers([broker(1)], is_loaded=True).is_down(2)
 
 
+@pytest.mark.slow
 def test_table_of_200_000_partitions_looks_up_rows_by_position_and_by_key() -> None:
     snapshot = large(66_667, 3)
     model = PartitionRows(AllPartitions(snapshot.topics), CONTEXT)
@@ -139,6 +140,7 @@ def test_looking_up_a_row_does_not_fail_if_its_topic_was_deleted_after_sorting()
     assert later.at(row)[0].name == "audit.log"
 
 
+@pytest.mark.slow
 def test_sorting_many_partitions_runs_incrementally_and_keeps_the_first_10_000() -> None:
     snapshot = kraft(large(5_000, 4).topics)
     run = SlicedRun(

@@ -16,6 +16,7 @@ from tests.tui.cli.cluster.exit_codes import status_exit_code
 from tests.tui.harness import console
 
 
+@pytest.mark.slow
 async def test_problems_screen_shows_a_broker_that_is_catching_up_as_the_cause_of_other_problems() -> None:
     async with console(
         cluster(with_isr("orders", (1, 2)), with_isr("payments", (1, 2)), with_isr("idle"))
@@ -26,6 +27,7 @@ async def test_problems_screen_shows_a_broker_that_is_catching_up_as_the_cause_o
         assert "Causes 2 other problems" in ui.text
 
 
+@pytest.mark.slow
 async def test_problems_screen_says_which_config_to_check_if_a_broker_cannot_reach_the_quorum() -> None:
     faults = (ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW),)
     async with console(
@@ -38,6 +40,7 @@ async def test_problems_screen_says_which_config_to_check_if_a_broker_cannot_rea
         assert ui.text.count("broker 3 cannot reach the quorum") == 2, "in the header and the health panel"
 
 
+@pytest.mark.slow
 async def test_details_of_an_isolated_broker_include_the_partitions_that_it_leads_and_who_sees_it() -> None:
     async with console(network(lambda *link: 1 in link)) as ui:
         await ui.press("5")
@@ -47,6 +50,7 @@ async def test_details_of_an_isolated_broker_include_the_partitions_that_it_lead
         assert "by the controller: yes   by its peers: no" in ui.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_hung", [True, False])
 async def test_hung_broker_affects_clients_although_its_partitions_are_writable(is_hung: bool) -> None:
     faults = (ReadFailure(HUNG, "broker 3", "it may be hung", NOW),) if is_hung else ()
@@ -59,6 +63,7 @@ async def test_hung_broker_affects_clients_although_its_partitions_are_writable(
         assert ("waiting for broker 3" in ui.text) is is_hung
 
 
+@pytest.mark.slow
 async def test_overview_and_broker_table_name_an_isolated_broker() -> None:
     async with console(network(lambda *link: 1 in link)) as ui:
         await ui.press("1")
@@ -75,6 +80,7 @@ def test_status_uses_the_same_word_for_an_isolated_broker() -> None:
     assert [line.split()[0] for line in lines if " isolated " in line] == ["1"]
 
 
+@pytest.mark.slow
 async def test_overview_blames_an_isolated_controller_and_not_the_brokers_that_miss_its_updates() -> None:
     snapshot = replace(
         network(lambda leader, follower: leader == 1),

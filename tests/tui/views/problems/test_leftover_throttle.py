@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ktui.adapters.cluster.model import THROTTLE, ReadFailure
 from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE
 from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console
 
 
+@pytest.mark.slow
 async def test_leftover_throttles_on_two_brokers_are_listed_as_one_problem() -> None:
     faults = tuple(
         ReadFailure(THROTTLE, f"broker {number}", LEFTOVER_THROTTLE_MESSAGE, NOW) for number in (1, 2)

@@ -11,6 +11,8 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.tui.builders import broker, kraft, partition, topic
 from tests.tui.harness import console
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(("state", "is_running"), [(BrokerState.FENCED, True), (BrokerState.MISSING, False)])
 async def test_log_level_screen_can_be_opened_for_a_fenced_broker_but_not_for_a_dead_broker(

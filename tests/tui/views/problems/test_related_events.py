@@ -60,6 +60,7 @@ def test_broker_is_assumed_to_have_crashed_if_it_is_fenced_while_leading_partiti
     assert event_texts(scripted, BROKER_2)[1].endswith(f"broker 2 fenced{word}")
 
 
+@pytest.mark.slow
 def test_event_totals_include_events_that_were_discarded_to_save_memory() -> None:
     scripted = small_memory()
     large = topic("orders", *(partition(index, 2) for index in range(4_000)))

@@ -78,6 +78,7 @@ def test_unhealthy_partition_search_skips_healthy_topics(monkeypatch: pytest.Mon
     assert {call.args[0].name for call in scan.call_args_list} == {"topic-000700"}
 
 
+@pytest.mark.slow
 def test_search_for_unhealthy_partitions_stops_after_10_000_results() -> None:
     snapshot = large(6_000, 3)
     short = topic("m", [partition(i, [1, 2, 3], [1]) for i in range(3)])

@@ -6,12 +6,16 @@ from dataclasses import replace
 from pathlib import Path
 from uuid import UUID
 
+import pytest
+
 from ktui.adapters.cluster.model import Quorum
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from tests.adapters.changes.scenarios import with_quorum
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, replaced_voter, replica
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, opened
+
+pytestmark = pytest.mark.slow
 
 
 async def test_voters_can_be_removed_and_added_from_the_quorum_screen(

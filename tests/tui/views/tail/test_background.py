@@ -9,6 +9,8 @@ from ktui.adapters.records.tail_start import LastRecords
 from tests.tui.scripted_tail import record
 from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
+pytestmark = pytest.mark.slow
+
 
 def numbered(end):
     return [record(n, value=b"no %d;" % n) for n in range(end)]

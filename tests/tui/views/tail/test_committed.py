@@ -12,6 +12,8 @@ from tests.tui.harness import Console, console
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail, screen_of
 
+pytestmark = pytest.mark.slow
+
 BILLING = detail("billing", part(0, 900, 1_000), part(1, None, 7))
 
 

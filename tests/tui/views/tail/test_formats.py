@@ -4,10 +4,14 @@ from __future__ import annotations
 
 import gzip
 
+import pytest
+
 from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
 from tests.adapters.records.matching.encoded_values import envelope
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail, tail_of
+
+pytestmark = pytest.mark.slow
 
 
 async def test_key_format_command_overrides_the_detected_format_of_record_keys(tails: Tails) -> None:

@@ -19,6 +19,8 @@ from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.filled_console import exported_files
 from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
+pytestmark = pytest.mark.slow
+
 RECORDS = [record(0, b"a", b'{"n":1}'), record(1, b"b", b'{"n":1}'), record(2, b"a", b'{"n":"1"}')]
 
 

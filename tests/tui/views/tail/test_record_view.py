@@ -29,6 +29,7 @@ def only_file_text(directory: Path) -> str:
     return next(directory.iterdir()).read_text()
 
 
+@pytest.mark.slow
 async def test_record_page_cycles_through_formatted_raw_and_hex_views(tails: Tails) -> None:
     headers = (("trace", b"abc"), ("trace", None), ("bytes", b"\xff"))
     async with tail_of(tails, "tail orders c42") as ui:
@@ -68,6 +69,7 @@ async def test_arrow_key_opens_the_adjacent_record_even_if_it_does_not_match_the
         assert tails.last.received == [(0, 17, 1, 0), (0, 16, 1, 0), (0, 16, 0, 1)]
 
 
+@pytest.mark.slow
 async def test_long_record_value_is_truncated_until_the_user_expands_it(tails: Tails) -> None:
     whole = b"x" * 40_000 + b"END"
     async with tail_of(tails) as ui:
@@ -117,6 +119,7 @@ async def test_record_page_shows_an_error_message_if_the_decoder_raises_unexpect
         await ui.until(lambda: "Unexpected OSError" in " ".join(ui.text.split()))
 
 
+@pytest.mark.slow
 async def test_eight_byte_key_is_shown_both_as_an_integer_and_as_a_float(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await open_record(ui, tails.last, record(17, (7).to_bytes(8, "big"), b"plain"))
@@ -124,6 +127,7 @@ async def test_eight_byte_key_is_shown_both_as_an_integer_and_as_a_float(tails: 
         assert "or float64 3.5e-323  hex 00 00 00 00 00 00 00 07" in ui.text
 
 
+@pytest.mark.slow
 async def test_failed_schema_lookup_can_be_retried_from_the_record_page(tails: Tails) -> None:
     with StubRegistry() as stub:
         async with tail_of(tails, schema_registry=stub.url) as ui:
@@ -135,6 +139,7 @@ async def test_failed_schema_lookup_can_be_retried_from_the_record_page(tails: T
             await ui.until(lambda: '"id": 1' in ui.text)
 
 
+@pytest.mark.slow
 async def test_record_page_decodes_an_avro_value_with_a_local_schema_file(
     tails: Tails, tmp_path: Path
 ) -> None:
@@ -147,6 +152,7 @@ async def test_record_page_decodes_an_avro_value_with_a_local_schema_file(
         assert "schema order.avsc" in ui.text
 
 
+@pytest.mark.slow
 async def test_records_can_be_copied_to_the_clipboard_and_exported_to_a_file(
     tails: Tails, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -182,6 +188,7 @@ async def test_export_fetches_the_schemas_needed_to_decode_records(
     assert [line["decoded"]["value"] for line in lines] == [{"id": 0}, {"id": 1}]
 
 
+@pytest.mark.slow
 async def test_masked_data_is_absent_from_screen_clipboard_and_export(
     tails: Tails, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -211,6 +218,7 @@ async def test_masked_data_is_absent_from_screen_clipboard_and_export(
             assert "alice" not in text
 
 
+@pytest.mark.slow
 async def test_control_characters_in_a_record_are_escaped(tails: Tails) -> None:
     evil = "\x1b]0;owned\x07\x9b2J\u202egnp.exe\u2066\r\n\x00".encode()
     async with tail_of(tails) as ui:
@@ -222,6 +230,7 @@ async def test_control_characters_in_a_record_are_escaped(tails: Tails) -> None:
             await ui.press("enter" if ui.lines[2].startswith("local") else "tab")
 
 
+@pytest.mark.slow
 async def test_integer_headers_written_by_spring_kafka_are_displayed_as_numbers(tails: Tails) -> None:
     numbers = (("partition", 2, 4), ("offset", 0x4142, 8), ("timestamp", AT_MS, 8))
     headers = tuple((f"kafka_dlt-original-{name}", number.to_bytes(size)) for name, number, size in numbers)
@@ -232,6 +241,7 @@ async def test_integer_headers_written_by_spring_kafka_are_displayed_as_numbers(
         ]  # fmt: skip
 
 
+@pytest.mark.slow
 async def test_json_unicode_escapes_are_decoded_on_screen_but_copied_unchanged(tails: Tails) -> None:
     value = r'{"name":"Zo\u00eb \ud83d\ude00","path":"\\u00eb","odd":"\u001b\u202e \ud800"}'
     async with tail_of(tails, "tail orders c42") as ui:
@@ -243,6 +253,7 @@ async def test_json_unicode_escapes_are_decoded_on_screen_but_copied_unchanged(t
         assert ui.app.clipboard == value
 
 
+@pytest.mark.slow
 async def test_copying_a_truncated_record_value_is_refused_as_too_large(tails: Tails) -> None:
     """The kept part just fits the clipboard, and the whole record can no longer be fetched."""
     async with tail_of(tails) as ui:

@@ -21,6 +21,8 @@ from tests.tui.group_builders import view
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail, tail_of
 
+pytestmark = pytest.mark.slow
+
 PAID = record(480, value=b'{"order":1562,"amount":194}', partition=1, headers=(("source", b"shop"),))
 
 

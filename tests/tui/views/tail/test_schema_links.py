@@ -25,6 +25,7 @@ def server() -> Iterator[StatefulRegistry]:
         yield running
 
 
+@pytest.mark.slow
 async def test_schema_shortcut_opens_the_schema_version_that_a_record_was_written_with(
     tails: Tails, server: StatefulRegistry
 ) -> None:

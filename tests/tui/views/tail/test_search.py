@@ -20,6 +20,7 @@ FOUND = (record(7), record(7, at=AT_MS + 1_250)._replace(topic="payments"))
 TOPICS = (topic("orders", 1), topic("payments", 1), topic("invoices", 0))
 
 
+@pytest.mark.slow
 async def test_multi_topic_search_lists_its_matches_and_names_the_topics_without_any(tails: Tails) -> None:
     async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:
         spec = tails.last.spec
@@ -37,6 +38,7 @@ async def test_multi_topic_search_lists_its_matches_and_names_the_topics_without
         assert tails.last.spec.start == LastRecords(20), "without its filter it does not read everything"
 
 
+@pytest.mark.slow
 async def test_matches_stay_listed_after_the_user_stops_a_long_record_search(tails: Tails) -> None:
     async with tail_of(tails, "tail * c42") as ui:
         await publish_tail(
@@ -79,6 +81,7 @@ def test_search_for_related_records_does_not_offer_a_masked_key_as_a_filter() ->
     assert not list(trace_filters(record(1), Decoder(masks=Masks((MaskRule("*", part=RecordPart.KEY),)))))
 
 
+@pytest.mark.slow
 async def test_out_of_order_record_is_not_shown_with_a_negative_time_delta(
     tails: Tails,
 ) -> None:

@@ -15,6 +15,8 @@ from tests.tui.builders import SETTINGS, kraft, topic
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
+pytestmark = pytest.mark.slow
+
 PAYMENT = b'{"id":"c%d","customer":{"id":"C-1","country":"IT"},"amount":%d.50,"card":{"number":"4111"},"state":"%s"}'
 
 

@@ -15,6 +15,8 @@ from tests.tui.rate_builders import busy
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.extended
 async def test_user_can_return_from_the_topic_picker_to_the_running_tail(

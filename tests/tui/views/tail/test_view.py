@@ -22,6 +22,8 @@ from tests.tui.harness import console
 from tests.tui.scripted_tail import EVIDENCE, Tails, record
 from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
+pytestmark = pytest.mark.slow
+
 
 def numbered(first: int, end: int) -> list[Record]:
     return [record(n, value=b"no %d;" % n) for n in range(first, end)]

@@ -9,6 +9,8 @@ from ktui.adapters.common.masking import MaskRule
 from ktui.tui.actions.paths import location_path
 from tests.tui.views.tailing import screen_of, tail_of
 
+pytestmark = pytest.mark.slow
+
 MASKED_KEYS = (MaskRule("orders", part=RecordPart.KEY),)
 
 

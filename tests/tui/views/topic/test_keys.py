@@ -24,6 +24,8 @@ from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 from tests.tui.views.topic.sample_key_stats import STATS, shares
 
+pytestmark = pytest.mark.slow
+
 KEYS_TAB: Final = Location(ScreenName.TOPIC, "orders", "keys")
 
 

@@ -19,6 +19,8 @@ from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.views.topic.sample_producers import AT_MS, WRITER
 
+pytestmark = pytest.mark.slow
+
 
 def set_response(monkeypatch: pytest.MonkeyPatch, result: TopicProducers | AdapterError) -> None:
     async def fetch(*_: Any, **__: Any) -> TopicProducers:

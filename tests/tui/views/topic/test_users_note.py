@@ -15,6 +15,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
+@pytest.mark.slow
 async def test_topic_page_does_not_show_the_clients_of_the_previously_opened_topic(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

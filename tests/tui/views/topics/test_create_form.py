@@ -13,6 +13,8 @@ from ktui.tui.views.topics.create_topic import CreateTopicForm
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 
+pytestmark = pytest.mark.slow
+
 TO_ADVANCED = ("tab",) * 6
 
 

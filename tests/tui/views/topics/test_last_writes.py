@@ -18,6 +18,8 @@ from tests.tui.builders import NOW, large, small
 from tests.tui.harness import console
 from tests.tui.rate_builders import rates
 
+pytestmark = pytest.mark.slow
+
 WIDE = (200, 30)
 HALF_A_MINUTE_AGO = int((NOW - 30) * 1_000)
 

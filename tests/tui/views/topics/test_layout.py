@@ -17,6 +17,7 @@ from tests.tui.rate_builders import rates
 STEMS = ("orders", "payments", "invoices", "refunds")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("width", "cells"), [(80, 8), (100, 8), (160, 15)])
 async def test_topics_keep_their_sparklines_beside_long_names(width: int, cells: int) -> None:
     names = [naming(stem) for naming in LONG_NAMINGS for stem in STEMS]
@@ -29,6 +30,7 @@ async def test_topics_keep_their_sparklines_beside_long_names(width: int, cells:
             await ui.until(lambda row=row: row.search(ui.text))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [80, 120, 160])
 async def test_one_long_name_displaces_no_column(width: int) -> None:
     shown = []
@@ -44,6 +46,7 @@ def test_columns_with_a_sparkline_sort_the_highest_value_first() -> None:
     assert starts_descending(response_column(6))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("keys", "selected"), [("j", "t-59"), ("Gk", "t-58")])
 async def test_new_order_is_shown_from_its_first_row(keys: str, selected: str) -> None:
     async with console(kraft([topic(f"t-{number:02}", 1 + number) for number in range(60)])) as ui:
@@ -53,6 +56,7 @@ async def test_new_order_is_shown_from_its_first_row(keys: str, selected: str) -
         assert ui.app.pages.view.table.cursor_key == selected
 
 
+@pytest.mark.slow
 async def test_saved_order_that_loads_late_leaves_the_cursor_on_its_row() -> None:
     async with console(kraft([topic(f"t-{number:02}", 1 + number) for number in range(60)])) as ui:
         await ui.press("3", "j")
@@ -63,6 +67,7 @@ async def test_saved_order_that_loads_late_leaves_the_cursor_on_its_row() -> Non
         assert view.table.cursor_key == "t-01"
 
 
+@pytest.mark.slow
 async def test_row_chosen_while_a_new_order_is_built_keeps_the_cursor(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -78,6 +83,7 @@ async def test_row_chosen_while_a_new_order_is_built_keeps_the_cursor(
         assert view.table.cursor_key == "t-02"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("keys", "selected"), [("", "t-59"), ("jk", "t-00")])
 async def test_only_an_untouched_cursor_stays_on_top_when_the_rates_arrive(keys: str, selected: str) -> None:
     names = [f"t-{number:02}" for number in range(60)]
@@ -90,6 +96,7 @@ async def test_only_an_untouched_cursor_stays_on_top_when_the_rates_arrive(keys:
         assert table.cursor_key == selected
 
 
+@pytest.mark.slow
 async def test_cursor_returns_to_the_first_row_that_a_key_has_opened() -> None:
     names = [f"t-{number:02}" for number in range(60)]
     async with console(kraft([topic(name, 1) for name in names]), first_screen="topics") as ui:

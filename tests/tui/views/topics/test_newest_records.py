@@ -34,6 +34,7 @@ def requested_topics(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return names
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)])
 async def test_record_preview_skips_topics_that_the_cursor_only_passes_over(
     requested_topics: list[str], size: tuple[int, int]

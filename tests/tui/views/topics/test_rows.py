@@ -157,6 +157,7 @@ def test_deleted_topic_keeps_its_row_in_the_sorted_list_and_is_labelled_deleted(
     assert moved.row_of("orders") == 2
 
 
+@pytest.mark.slow
 def test_sorting_topics_keeps_only_10_000_rows() -> None:
     index = run_steps_sync(
         sort_topics(large(12_000, 1).topics, rows.sort_key("partitions", {}), is_reversed=False)

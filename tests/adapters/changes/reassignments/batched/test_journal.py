@@ -95,6 +95,7 @@ async def killed_in_second_move(cluster: ReassigningCluster) -> MoveJournal:
     return journal
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "abandon"])
 @pytest.mark.usefixtures("cluster")
 def test_resuming_or_cancelling_a_killed_batched_reassignment_restores_the_original_throttles(
@@ -122,6 +123,7 @@ def test_resuming_or_cancelling_a_killed_batched_reassignment_restores_the_origi
     assert run_virtual(kill_at_each_step(), monkeypatch) > 25
 
 
+@pytest.mark.slow
 async def test_reassignment_journal_is_an_owner_only_file_that_lists_the_remaining_partitions(
     cluster: ReassigningCluster,
 ) -> None:
@@ -133,6 +135,7 @@ async def test_reassignment_journal_is_an_owner_only_file_that_lists_the_remaini
     assert find_journal(cluster.state_directory, "cluster-b") is None
 
 
+@pytest.mark.slow
 async def test_resumed_batched_reassignment_applies_a_new_throttle_to_the_partition_in_flight(
     cluster: ReassigningCluster,
 ) -> None:
@@ -149,6 +152,7 @@ async def test_resumed_batched_reassignment_applies_a_new_throttle_to_the_partit
     assert cluster.throttles == EARLIER
 
 
+@pytest.mark.slow
 async def test_resumed_reassignment_pauses_if_an_isr_shrank_while_ktui_was_not_running(
     cluster: ReassigningCluster,
 ) -> None:
@@ -161,6 +165,7 @@ async def test_resumed_reassignment_pauses_if_an_isr_shrank_while_ktui_was_not_r
     assert any(report.startswith("Paused: other-0 became under-replicated") for report in cluster.reports)
 
 
+@pytest.mark.slow
 async def test_new_batched_reassignment_is_refused_while_another_is_unfinished(
     cluster: ReassigningCluster,
 ) -> None:
@@ -170,6 +175,7 @@ async def test_new_batched_reassignment_is_refused_while_another_is_unfinished(
     assert len(list((cluster.state_directory / "rollbacks").iterdir())) == 1
 
 
+@pytest.mark.slow
 async def test_second_process_can_cancel_but_not_resume_a_running_batched_reassignment(
     cluster: ReassigningCluster,
 ) -> None:
@@ -188,6 +194,7 @@ async def test_second_process_can_cancel_but_not_resume_a_running_batched_reassi
         await run_moves(cluster.context, journal)
 
 
+@pytest.mark.slow
 async def test_stop_request_for_an_earlier_batched_reassignment_does_not_stop_a_new_one(
     cluster: ReassigningCluster,
 ) -> None:
@@ -198,6 +205,7 @@ async def test_stop_request_for_an_earlier_batched_reassignment_does_not_stop_a_
     assert evidence.done == "Reassigned 3 partitions."
 
 
+@pytest.mark.slow
 async def test_cancelled_partition_move_does_not_count_as_completed_if_the_new_replica_is_out_of_sync(
     cluster: ReassigningCluster,
 ) -> None:
@@ -214,6 +222,7 @@ async def test_cancelled_partition_move_does_not_count_as_completed_if_the_new_r
     assert evidence.done == "Cancelled the reassignment after 0 of 1 partition."
 
 
+@pytest.mark.slow
 async def test_cancelling_a_batched_reassignment_skips_a_partition_that_someone_else_reassigned(
     cluster: ReassigningCluster,
 ) -> None:
@@ -223,6 +232,7 @@ async def test_cancelling_a_batched_reassignment_skips_a_partition_that_someone_
     assert cluster.copying["orders", 1].after == (1, 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("obstacle", ["broker 2 is down and still throttled", "could not cancel"])
 async def test_resuming_a_partly_cancelled_batched_reassignment_finishes_the_cancellation(
     cluster: ReassigningCluster, obstacle: str
@@ -255,6 +265,7 @@ def with_first_move(**fields: Any) -> Callable[[str], str]:
     return edit
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("damage", "message"),
     [
@@ -288,6 +299,7 @@ async def test_batched_reassignment_does_not_start_if_the_journal_or_rollback_fi
     assert (cluster.started, cluster.throttles) == ([], {})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "cancel"])
 async def test_batched_reassignment_can_be_resumed_or_cancelled_from_a_version_1_journal(
     cluster: ReassigningCluster, is_resumed: bool

@@ -40,6 +40,7 @@ def rollback_files(cluster: ReassigningCluster) -> list[Path]:
     return list(cluster.state_directory.glob("rollbacks/*"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("moves_per_broker", "peak"), [(None, 3), (1, 1)])
 async def test_reassignment_first_saves_a_rollback_file_with_the_original_replicas(
     executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None, peak: int
@@ -68,6 +69,7 @@ async def test_reassignment_rollback_file_omits_replicas_that_are_still_being_ad
     assert read_reassignment_file(rollback_files(cluster)[0])["orders", 0] == (1, 2)
 
 
+@pytest.mark.slow
 async def test_failure_to_save_the_rollback_file_is_fatal_only_for_a_batched_reassignment(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
@@ -80,6 +82,7 @@ async def test_failure_to_save_the_rollback_file_is_fatal_only_for_a_batched_rea
     assert outcome.notes[0].startswith("Could not save the rollback file")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("moves_per_broker", [None, 1])
 async def test_plan_warns_of_an_inexact_rollback_file_if_running_reassignments_cannot_be_listed(
     executor: ChangeExecutor, cluster: ReassigningCluster, moves_per_broker: int | None
@@ -102,6 +105,7 @@ async def test_a_refused_reassignment_leaves_no_rollback_file(
     assert rollback_files(cluster) == []
 
 
+@pytest.mark.slow
 async def test_interrupted_batched_reassignment_tells_the_user_how_to_resume_or_cancel(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
@@ -143,6 +147,7 @@ async def test_alter_configs_permission_is_needed_to_resume_or_cancel_a_throttle
         assert bool((await executor.plan(change)).refusals) == (throttle is not None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("moves_per_broker", [None, 1])
 @pytest.mark.parametrize("is_empty", [True, False])
 async def test_broker_drain_is_incomplete_if_a_new_topic_is_placed_on_the_broker_midway(
@@ -157,6 +162,7 @@ async def test_broker_drain_is_incomplete_if_a_new_topic_is_placed_on_the_broker
     assert any("No other broker has new-1" in note for note in outcome.notes) != is_empty
 
 
+@pytest.mark.slow
 async def test_manual_reassignment_is_refused_if_a_destination_would_exceed_the_disk_usage_limit(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
@@ -202,6 +208,7 @@ async def test_manual_reassignment_reads_each_disk_once(
     assert requests.count(ApiKey.DESCRIBE_LOG_DIRS) == len({1, 2, 4})
 
 
+@pytest.mark.slow
 async def test_original_replica_order_is_restored_if_someone_cancels_a_reassignment_while_ktui_waits(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
@@ -211,6 +218,7 @@ async def test_original_replica_order_is_restored_if_someone_cancels_a_reassignm
     assert read_reassignment_file(rollback_files(cluster)[0]) == {("orders", 1): (1, 2)}
 
 
+@pytest.mark.slow
 async def test_suggested_resume_and_cancel_commands_include_the_current_profile(
     cluster: ReassigningCluster,
 ) -> None:

@@ -65,6 +65,7 @@ def recover_during_pause(cluster: ReassigningCluster, recover: Callable[[], obje
     return started
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_limits_concurrent_reassignments_per_broker(
     cluster: ReassigningCluster,
 ) -> None:
@@ -88,6 +89,7 @@ async def test_batched_reassignment_limits_concurrent_reassignments_per_broker(
     assert (cluster.throttles, cluster.journal()) == ({}, None)
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_starts_further_moves_without_waiting_for_a_slow_partition(
     cluster: ReassigningCluster,
 ) -> None:
@@ -98,6 +100,7 @@ async def test_batched_reassignment_starts_further_moves_without_waiting_for_a_s
     assert beside_the_slow_one == [True] * 6
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_throttles_only_the_partitions_in_flight(
     cluster: ReassigningCluster,
 ) -> None:
@@ -112,6 +115,7 @@ async def test_batched_reassignment_throttles_only_the_partitions_in_flight(
     assert len(cluster.started) == 3
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_sets_the_throttle_again_if_it_was_cleared_between_moves(
     cluster: ReassigningCluster,
 ) -> None:
@@ -126,6 +130,7 @@ async def test_batched_reassignment_sets_the_throttle_again_if_it_was_cleared_be
     assert throttled == [{"1", "2", "4", "orders"}] * 2
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_saves_the_rollback_file_before_the_first_change(
     cluster: ReassigningCluster,
 ) -> None:
@@ -139,6 +144,7 @@ async def test_batched_reassignment_saves_the_rollback_file_before_the_first_cha
     assert evidence.rollback_path == path
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_sets_the_destination_log_directory_before_starting_a_move(
     cluster: ReassigningCluster,
 ) -> None:
@@ -160,6 +166,7 @@ async def test_partition_is_not_reassigned_if_the_broker_refuses_its_log_directo
     assert "broker 4 refused log directory /data" in evidence.notes[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("duration", [1, 8], ids=["arrived", "in-flight"])
 async def test_move_is_skipped_if_the_partition_has_grown_too_large_for_the_destination_disk(
     cluster: ReassigningCluster, duration: int
@@ -174,6 +181,7 @@ async def test_move_is_skipped_if_the_partition_has_grown_too_large_for_the_dest
     assert evidence.notes[0] == "Skipped orders-2: the disk of broker 4 would be more than 85% full."
 
 
+@pytest.mark.slow
 async def test_move_is_skipped_if_another_reassignment_will_fill_the_destination_disk(
     cluster: ReassigningCluster,
 ) -> None:
@@ -187,6 +195,7 @@ async def test_move_is_skipped_if_another_reassignment_will_fill_the_destination
     assert evidence.notes == ("Skipped orders-1: the disk of broker 4 would be more than 85% full.",)
 
 
+@pytest.mark.slow
 async def test_reassignment_to_a_full_disk_waits_for_another_reassignment_to_free_space(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -202,6 +211,7 @@ async def test_reassignment_to_a_full_disk_waits_for_another_reassignment_to_fre
     assert any("broker 4 has yet to free the disk space" in report for report in cluster.reports)
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_pauses_when_a_partition_becomes_under_replicated(
     cluster: ReassigningCluster,
 ) -> None:
@@ -215,6 +225,7 @@ async def test_batched_reassignment_pauses_when_a_partition_becomes_under_replic
     assert pauses == {"Paused: other-1 became under-replicated"}
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_does_not_mistake_stale_metadata_for_under_replication(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -227,6 +238,7 @@ async def test_batched_reassignment_does_not_mistake_stale_metadata_for_under_re
     assert [report for report in cluster.reports if report.startswith("Paused")] == []
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_pauses_if_a_recovered_partition_becomes_under_replicated_again(
     cluster: ReassigningCluster,
 ) -> None:
@@ -238,6 +250,7 @@ async def test_batched_reassignment_pauses_if_a_recovered_partition_becomes_unde
     assert started == [2]
 
 
+@pytest.mark.slow
 async def test_throttle_is_not_removed_from_a_broker_involved_in_another_reassignment(
     cluster: ReassigningCluster,
 ) -> None:
@@ -250,6 +263,7 @@ async def test_throttle_is_not_removed_from_a_broker_involved_in_another_reassig
     assert evidence.notes[0].startswith("The throttle remains on broker 2")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("broker", [2, 4], ids=["source", "destination"])
 async def test_batched_reassignment_pauses_when_a_broker_goes_down(
     cluster: ReassigningCluster, broker: int
@@ -261,6 +275,7 @@ async def test_batched_reassignment_pauses_when_a_broker_goes_down(
     assert any(report.startswith(f"Paused: broker {broker} is down.") for report in cluster.reports)
 
 
+@pytest.mark.slow
 async def test_draining_a_dead_broker_moves_partitions_with_a_leader_and_skips_offline_partitions(
     cluster: ReassigningCluster,
 ) -> None:
@@ -281,6 +296,7 @@ def plan_with_broker_2_dead(cluster: ReassigningCluster, *pairs: tuple[Replicas,
     return moves
 
 
+@pytest.mark.slow
 async def test_reassignments_waiting_for_a_dead_broker_do_not_count_toward_the_concurrency_limit(
     cluster: ReassigningCluster,
 ) -> None:
@@ -303,6 +319,7 @@ async def test_reassignments_waiting_for_a_dead_broker_do_not_count_toward_the_c
     assert (evidence.done, cluster.throttles) == ("Reassigned 3 partitions.", {})
 
 
+@pytest.mark.slow
 async def test_next_move_waits_for_the_previous_copy_to_finish_even_if_a_broker_is_down(
     cluster: ReassigningCluster,
 ) -> None:
@@ -320,6 +337,7 @@ async def test_next_move_waits_for_the_previous_copy_to_finish_even_if_a_broker_
     assert copied == [True]
 
 
+@pytest.mark.slow
 async def test_move_waiting_for_a_dead_broker_is_throttled_again_if_its_new_replica_leaves_the_isr(
     cluster: ReassigningCluster,
 ) -> None:
@@ -341,6 +359,7 @@ async def test_move_waiting_for_a_dead_broker_is_throttled_again_if_its_new_repl
     assert (throttled, evidence.is_complete, cluster.throttles) == ([None, "0:4"], True, {})
 
 
+@pytest.mark.slow
 async def test_reassignment_waiting_for_a_lagging_replica_counts_toward_the_concurrency_limit(
     cluster: ReassigningCluster,
 ) -> None:
@@ -357,6 +376,7 @@ async def test_reassignment_waiting_for_a_lagging_replica_counts_toward_the_conc
     assert any("1 move until the existing replicas on broker 2 are in sync" in r for r in cluster.reports)
 
 
+@pytest.mark.slow
 async def test_reassignment_that_completes_despite_a_dead_replica_is_not_reported_as_blocked(
     cluster: ReassigningCluster,
 ) -> None:
@@ -376,6 +396,7 @@ async def test_reassignment_that_completes_despite_a_dead_replica_is_not_reporte
     assert not any("cannot complete" in report for report in cluster.reports)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fits_at_tick", [2, 50], ids=["while-blocked", "afterwards"])
 async def test_move_postponed_for_lack_of_disk_space_starts_once_space_is_freed(
     cluster: ReassigningCluster, fits_at_tick: int
@@ -396,6 +417,7 @@ async def test_move_postponed_for_lack_of_disk_space_starts_once_space_is_freed(
     assert (started, evidence.is_complete) == ([2 if fits_at_tick == 2 else 1], True)
 
 
+@pytest.mark.slow
 async def test_throttle_on_a_down_broker_is_removed_when_the_broker_returns(
     cluster: ReassigningCluster,
 ) -> None:
@@ -412,6 +434,7 @@ async def test_throttle_on_a_down_broker_is_removed_when_the_broker_returns(
     assert (left, cluster.throttles) == ([{"2"}], {})
 
 
+@pytest.mark.slow
 async def test_throttle_removal_is_retried_until_the_brokers_no_longer_report_the_throttle(
     cluster: ReassigningCluster,
 ) -> None:
@@ -421,6 +444,7 @@ async def test_throttle_removal_is_retried_until_the_brokers_no_longer_report_th
     assert cluster.throttles == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "api",
     [ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.METADATA, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.DESCRIBE_CONFIGS],
@@ -443,6 +467,7 @@ async def test_batched_reassignment_pauses_while_requests_for_the_cluster_state_
     assert any(pause in report for report in cluster.reports)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_applied", [True, False], ids=["applied", "not-applied"])
 @pytest.mark.parametrize("api", [ApiKey.ALTER_PARTITION_REASSIGNMENTS, ApiKey.INCREMENTAL_ALTER_CONFIGS])
 async def test_batched_reassignment_moves_each_partition_exactly_once_despite_lost_responses(
@@ -461,6 +486,7 @@ async def test_batched_reassignment_moves_each_partition_exactly_once_despite_lo
     assert (cluster.started, evidence.is_complete, cluster.throttles) == ([FIRST, SECOND], True, {})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT])
 async def test_batched_reassignment_retries_and_completes_after_a_controller_change(
     cluster: ReassigningCluster, code: int
@@ -488,6 +514,7 @@ def recreate_topic(cluster: ReassigningCluster) -> None:
     cluster.put("orders", ((1, 2), (1, 2)), topic_id=SECOND_ID)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("interfere", "note"),
     [
@@ -516,6 +543,7 @@ async def test_batched_reassignment_skips_and_reports_partitions_changed_by_some
     assert (cluster.row(("last", 0)).replicas, cluster.throttles) == ((1, 4), {})
 
 
+@pytest.mark.slow
 async def test_cancelled_move_is_detected_even_if_stale_metadata_still_lists_the_new_replica(
     cluster: ReassigningCluster,
 ) -> None:
@@ -530,6 +558,7 @@ async def test_cancelled_move_is_detected_even_if_stale_metadata_still_lists_the
     assert evidence.unconfirmed.startswith("Stopped after 0 of 1 partition: someone else cancelled")
 
 
+@pytest.mark.slow
 async def test_partition_move_does_not_start_while_its_topic_cannot_be_throttled(
     cluster: ReassigningCluster,
 ) -> None:
@@ -547,6 +576,7 @@ async def test_partition_move_does_not_start_while_its_topic_cannot_be_throttled
     assert (throttled, evidence.is_complete, cluster.throttles) == ([True], True, {})
 
 
+@pytest.mark.slow
 async def test_reassignment_completes_even_if_one_metadata_response_omits_the_topic(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -559,6 +589,7 @@ async def test_reassignment_completes_even_if_one_metadata_response_omits_the_to
     assert (evidence.done, cluster.throttles) == ("Reassigned 1 partition.", {})
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_elects_a_leader_only_where_the_preferred_leader_changed(
     cluster: ReassigningCluster,
 ) -> None:
@@ -568,12 +599,14 @@ async def test_batched_reassignment_elects_a_leader_only_where_the_preferred_lea
     assert [cluster.row(move.partition).leader for move in moves] == [4, 2, 2]
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_reports_a_failed_leader_election(cluster: ReassigningCluster) -> None:
     cluster.reject(ApiKey.ELECT_LEADERS, ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE)
     evidence = await cluster.run(cluster.plan(((1, 2), (4, 1))))
     assert evidence.notes[0].endswith("could not be elected. To try again, run: ktui partition elect orders")
 
 
+@pytest.mark.slow
 async def test_partition_is_skipped_after_the_controller_refuses_its_reassignment_twice(
     cluster: ReassigningCluster,
 ) -> None:
@@ -603,6 +636,7 @@ async def test_batched_reassignment_leaves_no_throttle_or_files_if_its_first_mov
     assert (cluster.throttles, list(cluster.state_directory.rglob("*.json"))) == ({}, [])
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_stops_and_suggests_resuming_if_throttling_is_denied_midway(
     cluster: ReassigningCluster,
 ) -> None:

@@ -59,6 +59,7 @@ def saved(cluster: ReassigningCluster) -> MoveJournal:
     return journal
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("keeps_lower", "during"), [(True, 200), (False, 5_000)])
 async def test_batched_reassignment_can_either_keep_or_override_a_lower_existing_throttle_rate(
     cluster: ReassigningCluster, keeps_lower: bool, during: int
@@ -73,6 +74,7 @@ async def test_batched_reassignment_can_either_keep_or_override_a_lower_existing
     assert cluster.throttles == {"1": rates(200), "2": rates(9_000)}
 
 
+@pytest.mark.slow
 async def test_resumed_reassignment_leaves_in_place_a_throttle_rate_that_someone_else_lowered(
     cluster: ReassigningCluster,
 ) -> None:
@@ -85,6 +87,7 @@ async def test_resumed_reassignment_leaves_in_place_a_throttle_rate_that_someone
     assert "9 kB/s" in evidence.notes[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("owner", ["1", "orders"])
 async def test_batched_reassignment_pauses_if_someone_removes_its_throttle_a_second_time(
     cluster: ReassigningCluster, owner: str
@@ -105,6 +108,7 @@ async def test_batched_reassignment_pauses_if_someone_removes_its_throttle_a_sec
     assert "set it again" in evidence.notes[0]
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_continues_if_someone_clears_its_throttle_broker_by_broker(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -115,6 +119,7 @@ async def test_batched_reassignment_continues_if_someone_clears_its_throttle_bro
     assert not any(report.startswith("Paused") for report in cluster.reports)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "used"), [(0.85, 86), (1.0, 99)])
 async def test_reassignment_is_cancelled_if_the_destination_disk_fills_up(
     cluster: ReassigningCluster, limit: float, used: int
@@ -126,6 +131,7 @@ async def test_reassignment_is_cancelled_if_the_destination_disk_fills_up(
     assert any(report.startswith("Cancelling the reassignment of orders-0") for report in cluster.reports)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("full", "replicas"), [("/a", (1, 2)), ("/b", (3, 2))])
 async def test_full_log_directory_cancels_a_move_only_if_the_directory_holds_the_new_replica(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, full: str, replicas: tuple[int, ...]
@@ -150,6 +156,7 @@ async def test_full_log_directory_cancels_a_move_only_if_the_directory_holds_the
     assert cluster.row(FIRST).replicas == replicas
 
 
+@pytest.mark.slow
 async def test_small_partition_moves_to_a_nearly_full_disk_if_the_usage_limit_is_100_percent(
     cluster: ReassigningCluster,
 ) -> None:
@@ -160,6 +167,7 @@ async def test_small_partition_moves_to_a_nearly_full_disk_if_the_usage_limit_is
     assert (evidence.is_complete, cluster.started) == (True, [FIRST])
 
 
+@pytest.mark.slow
 async def test_reassignment_proceeds_if_only_the_source_disks_exceed_the_usage_limit(
     cluster: ReassigningCluster,
 ) -> None:
@@ -167,6 +175,7 @@ async def test_reassignment_proceeds_if_only_the_source_disks_exceed_the_usage_l
     assert ((await cluster.run(cluster.plan(OFF_ONE))).is_complete, cluster.started) == (True, [FIRST])
 
 
+@pytest.mark.slow
 async def test_move_is_not_cancelled_for_a_full_disk_once_the_new_replica_is_in_sync(
     cluster: ReassigningCluster,
 ) -> None:
@@ -199,6 +208,7 @@ def give_disks(cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, fre
     monkeypatch.setattr(cluster, "_describe_log_dirs", describe)
 
 
+@pytest.mark.slow
 async def test_moves_to_separate_disks_of_one_broker_complete_if_each_replica_fits_its_own_disk(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -209,6 +219,7 @@ async def test_moves_to_separate_disks_of_one_broker_complete_if_each_replica_fi
     assert (evidence.done, evidence.notes) == ("Reassigned 4 partitions.", ())
 
 
+@pytest.mark.slow
 async def test_new_replica_goes_to_the_second_log_directory_if_the_first_is_too_full(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -217,6 +228,7 @@ async def test_new_replica_goes_to_the_second_log_directory_if_the_first_is_too_
     assert (evidence.is_complete, cluster.chosen_directories) == (True, {(3, FIRST): "/b"})
 
 
+@pytest.mark.slow
 async def test_reassignment_counts_free_space_once_if_two_log_directories_share_a_disk(
     cluster: ReassigningCluster,
 ) -> None:
@@ -226,6 +238,7 @@ async def test_reassignment_counts_free_space_once_if_two_log_directories_share_
     assert (evidence.is_complete, cluster.started) == (False, [FIRST])
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_stops_until_resumed_if_someone_cancels_all_running_reassignments(
     cluster: ReassigningCluster,
 ) -> None:
@@ -240,6 +253,7 @@ async def test_batched_reassignment_stops_until_resumed_if_someone_cancels_all_r
     assert (await run_moves(cluster.context, saved(cluster))).done == "Reassigned 3 partitions."
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_skips_only_the_partition_that_someone_else_cancelled(
     cluster: ReassigningCluster,
 ) -> None:
@@ -249,6 +263,7 @@ async def test_batched_reassignment_skips_only_the_partition_that_someone_else_c
     assert [cluster.row(key).replicas for key in (FIRST, SECOND, THIRD)] == [(1, 2), (3, 2), (3, 2)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("isr", [(1, 2), (1,)])
 async def test_resumed_batched_reassignment_restarts_a_partition_cancelled_while_ktui_was_down(
     cluster: ReassigningCluster, isr: tuple[int, ...]
@@ -263,6 +278,7 @@ async def test_resumed_batched_reassignment_restarts_a_partition_cancelled_while
     assert (evidence.notes, cluster.row(FIRST).replicas) == ((), (3, 2))
 
 
+@pytest.mark.slow
 async def test_cancelling_a_batched_reassignment_restores_the_replica_order_of_healthy_partitions(
     cluster: ReassigningCluster,
 ) -> None:
@@ -277,6 +293,7 @@ async def test_cancelling_a_batched_reassignment_restores_the_replica_order_of_h
     assert evidence.notes[0].endswith("ktui partition reassign --assignment orders:1=1:2")
 
 
+@pytest.mark.slow
 async def test_drain_continues_from_the_surviving_replicas_if_the_drained_broker_dies(
     cluster: ReassigningCluster,
 ) -> None:
@@ -297,6 +314,7 @@ async def test_drain_continues_from_the_surviving_replicas_if_the_drained_broker
     assert "still has 1 replica (orders-0)" in evidence.notes[-1]
 
 
+@pytest.mark.slow
 async def test_reassignment_rollback_file_omits_deleted_and_recreated_topics(
     cluster: ReassigningCluster,
 ) -> None:
@@ -325,6 +343,7 @@ async def test_batched_reassignment_shows_one_pause_message_for_an_outage_with_v
     assert len({report for report in cluster.reports if report.startswith("Paused")}) == 1
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_reports_a_stray_replica_left_on_the_source_broker(
     cluster: ReassigningCluster,
 ) -> None:

@@ -41,6 +41,7 @@ exec(sys.argv[2])
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "leave",
     [

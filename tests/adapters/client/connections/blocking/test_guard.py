@@ -121,6 +121,7 @@ async def test_repeated_commands_block_at_most_one_request_handler_per_broker_in
         assert cluster.most_blocked == 1
 
 
+@pytest.mark.slow
 async def test_unanswered_request_from_a_killed_process_blocks_new_zookeeper_backed_requests() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.zookeeper_up.clear()
@@ -140,6 +141,7 @@ async def test_unanswered_request_from_a_killed_process_blocks_new_zookeeper_bac
         assert cluster.most_blocked == 1
 
 
+@pytest.mark.slow
 async def test_concurrent_ktui_processes_send_zookeeper_backed_requests_to_a_broker_one_at_a_time() -> None:
     async with stub_cluster() as cluster:
         cluster.response_delay_s = 0.005

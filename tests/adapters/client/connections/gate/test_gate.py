@@ -32,6 +32,7 @@ async def wait_s(gate: RequestGate, lane: Lane, size: int = 0) -> int:
     return round(time.monotonic() - began - RESPONSE_S)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_pollers_that_never_ask_stay_within_the_limit(monkeypatch: pytest.MonkeyPatch, seed: int) -> None:
     sizes = random.Random(seed)

@@ -16,6 +16,7 @@ from tests.support.network.non_kafka_servers import LocalServer
 from tests.support.patience import PATIENCE_S
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("node", ["discovered", "named", "broker"])
 async def test_only_a_discovered_controller_is_spared_and_its_death_is_still_noticed(node: str) -> None:
     handshakes: list[bytes] = []

@@ -98,6 +98,7 @@ def test_metadata_decoder_does_not_report_reordered_topics_as_changed() -> None:
     assert (result.changed, result.removed) == ([], [])
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["0", "1", "2", "3"])
 @pytest.mark.parametrize("seed", range(20))
 def test_applying_successive_metadata_diffs_gives_the_same_state_as_a_full_decode(seed: int) -> None:
@@ -220,6 +221,7 @@ def test_metadata_decoder_returns_the_authorized_operations_of_a_topic() -> None
     assert result.operations == {"a": {AclOperation.READ, AclOperation.DESCRIBE}}
 
 
+@pytest.mark.slow
 def test_metadata_decoder_reads_a_topic_with_many_partitions_incrementally(monkeypatch) -> None:
     monkeypatch.setattr("ktui.adapters.common.steps.STEP_S", 0)  # Even a fast machine uses up each step.
     data = metadata_response(
@@ -251,6 +253,7 @@ def topic_with_down_broker(partitions: int) -> T:
     return T("orders", tuple(P(i, 1, 5, *sets[i % 2]) for i in range(partitions)))
 
 
+@pytest.mark.slow
 def test_shrunken_isrs_add_little_overhead_to_metadata_decoding() -> None:
     """The ISRs then differ in size, and decoding partition by partition takes four times as
     long.
@@ -267,6 +270,7 @@ def test_shrunken_isrs_add_little_overhead_to_metadata_decoding() -> None:
     assert calls[1] < 1.5 * calls[0]
 
 
+@pytest.mark.slow
 def test_metadata_decoder_passes_topics_to_a_callback_in_batches_while_decoding() -> None:
     topics = random_topics(random.Random(5), 2_000)
     parts = []
@@ -290,6 +294,7 @@ def test_shrunken_isr_is_decoded_in_the_very_last_partition_of_a_response(
     assert [row.isr for row in rows(last)] == [(1, 2, 3), (1,)]
 
 
+@pytest.mark.slow
 def test_metadata_decoder_retains_less_than_twice_the_response_size() -> None:
     data = metadata_response(LATEST, [topic(f"topic-{number}", 20) for number in range(100)])
     assert len(decode_all(decoder := MetadataDecoder(), data).changed) == 100

@@ -17,6 +17,8 @@ from tests.adapters.client.requests.metadata.random_metadata import expected_row
 from tests.adapters.client.requests.metadata.responses import metadata_response, read_by_kio
 from tests.support.sweeps import sweep
 
+pytestmark = pytest.mark.slow
+
 RESPONSES = 6
 MUTATIONS = 60
 

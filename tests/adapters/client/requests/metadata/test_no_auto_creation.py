@@ -66,6 +66,7 @@ def read_request(version: int, body: bytes):  # type: ignore[no-untyped-def]
     return request
 
 
+@pytest.mark.slow
 def test_no_module_imports_aiokafkas_clients_which_could_auto_create_topics() -> None:
     """They refresh the metadata of their topics with automatic creation enabled."""
     used = {(file, module) for file, module in imports() if module.split(".")[0] == "aiokafka"}
@@ -74,6 +75,7 @@ def test_no_module_imports_aiokafkas_clients_which_could_auto_create_topics() ->
     assert strange == []
 
 
+@pytest.mark.slow
 def test_no_module_imports_kios_metadata_request_schema() -> None:
     strange = [(file.name, module) for file, module in imports() if module.startswith("kio.schema.metadata")]
     assert strange == []

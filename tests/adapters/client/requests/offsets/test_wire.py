@@ -63,6 +63,7 @@ def test_list_offsets_request_is_readable_by_kio(version: int) -> None:
         assert {p.current_leader_epoch for t in request.topics for p in t.partitions} == {-1}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", VERSIONS)
 def test_list_offsets_response_is_decoded_as_kio_decodes_it(version: int) -> None:
     rng = random.Random(version)
