@@ -30,7 +30,9 @@ from ktui.adapters.changes.harms import (
     HarmCheck,
     found_harms,
     harm_confirmation,
+    harms_to_confirm,
     unconfirmed_harms,
+    unmeasured_warnings,
     without_absent_harms,
 )
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
@@ -326,7 +328,11 @@ class ChangeExecutor:
             receiver=draft.receiver or identity.receiver,
             facts=draft.facts,
             impact=draft.impact,
-            warnings=(*guard.near_misses(operation.topics(change)), *draft.warnings),
+            warnings=(
+                *guard.near_misses(operation.topics(change)),
+                *draft.warnings,
+                *unmeasured_warnings(draft.harm_checks),
+            ),
             undo=draft.undo,
             command=self._command(operation, change, harms),
             kafka_command=format_kafka_command(kafka_args, self._target) if kafka_args else None,
@@ -522,7 +528,7 @@ class ChangeExecutor:
             results = await gather_in_batches(
                 (check.measure(self.admin) for check in checks), TOPICS_PER_BATCH
             )
-        return [harm for harms in results for harm in harms]
+        return harms_to_confirm(finding for findings in results for finding in findings)
 
     def _check_harms(self, plan: ChangePlan, measured: Sequence[Harm]) -> None:
         """Raise `GuardError` if a harm reaches a protected topic, or is not among those that were confirmed."""

@@ -1,18 +1,20 @@
 """The losses that a plan predicts, and the confirmation that they require.
 
-A warning informs the user. A harm stops the change until the user confirms it, so it needs evidence: a needless
-refusal teaches people to confirm everything. Only a change that is destructive by nature is a harm when its effect
-cannot be measured.
+A warning informs the user. A harm stops the change until the user confirms it. A check has three results: a `Harm`,
+`HARMLESS` or `Unmeasured`. Only evidence shows that a change is harmless, so a check reads with `read_evidence`, and
+turns an `Unread` into `Unmeasured`. It first tries other evidence that the principal may read, because a needless
+refusal teaches people to confirm everything.
 """
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from dataclasses import field
-from enum import StrEnum
+from dataclasses import field, replace
+from enum import Enum, StrEnum, auto
 from typing import Final
 
 from ktui.adapters.changes.change import Confirmation, ConfirmKind
+from ktui.adapters.changes.harm_evidence import Unread
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.frozen import frozen
 
@@ -75,23 +77,53 @@ class Harm:
     """The topics that suffer although the change does not name them. A protected one refuses the change."""
 
 
+class IfUnmeasured(Enum):
+    """What a change does when a check can neither find its harm nor rule it out."""
+
+    CONFIRM = auto()
+    """Treat it as the harm."""
+    WARN = auto()
+    """Proceed with a warning. This is only for routine work that is rarely harmful, or is verified afterwards."""
+
+
+@frozen
+class Unmeasured:
+    """A harm that could be neither found nor ruled out."""
+
+    possible: Harm
+    """Its message says what may happen."""
+    unread: Unread
+    action: IfUnmeasured
+
+    @property
+    def harm(self) -> Harm:
+        """Return the possible harm, with the permission or the failure that kept it from being measured."""
+        return replace(self.possible, message=f"{self.possible.message} {self.unread.text}")
+
+
+type Findings = tuple[Harm | Unmeasured, ...]
+"""The result of a check, which can cover several harms."""
+
+HARMLESS: Final[Findings] = ()
+
+
 @frozen
 class HarmCheck:
-    """The harms that a plan has found, and the way to measure them again before the change is sent.
+    """What a plan has found, and the way to measure it again before the change is sent.
 
-    A change that can cause harm has a check even if nothing was found. `measure` decides what a failed read means.
+    A change that can cause harm has a check even if it was found harmless.
     """
 
-    found: tuple[Harm, ...]
-    measure: Callable[[BrokerAdmin], Awaitable[Iterable[Harm]]] = field(compare=False, repr=False)
+    found: Findings
+    measure: Callable[[BrokerAdmin], Awaitable[Findings]] = field(compare=False, repr=False)
     topic: str | None = None
     """In a change that sends its topics in several requests, the topic that the check is about."""
 
     @staticmethod
-    def settled(found: tuple[Harm, ...]) -> HarmCheck:
+    def settled(found: Findings) -> HarmCheck:
         """Create a check for harms that cannot grow before the change is sent."""
 
-        async def measure(admin: BrokerAdmin) -> Iterable[Harm]:
+        async def measure(admin: BrokerAdmin) -> Findings:
             return found
 
         return HarmCheck(found, measure)
@@ -102,7 +134,26 @@ AskAboutHarms = Callable[[Sequence[Harm], Confirmation], Awaitable[str | None]]
 
 
 def found_harms(checks: Iterable[HarmCheck]) -> tuple[Harm, ...]:
-    return tuple(harm for check in checks for harm in check.found)
+    return harms_to_confirm(finding for check in checks for finding in check.found)
+
+
+def harms_to_confirm(findings: Iterable[Harm | Unmeasured]) -> tuple[Harm, ...]:
+    """Return the harms that stop a change, whether they were found or could not be ruled out."""
+    return tuple(
+        finding if isinstance(finding, Harm) else finding.harm
+        for finding in findings
+        if isinstance(finding, Harm) or finding.action is IfUnmeasured.CONFIRM
+    )
+
+
+def unmeasured_warnings(checks: Iterable[HarmCheck]) -> tuple[str, ...]:
+    """Return a warning for each harm that was not ruled out, but lets the change proceed."""
+    return tuple(
+        finding.harm.message
+        for check in checks
+        for finding in check.found
+        if isinstance(finding, Unmeasured) and finding.action is IfUnmeasured.WARN
+    )
 
 
 def unconfirmed_harms(measured: Iterable[Harm], confirmed: Iterable[Harm]) -> list[Harm]:

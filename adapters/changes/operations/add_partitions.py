@@ -19,7 +19,17 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
-from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION, Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
+from ktui.adapters.changes.harms import (
+    HARM_CONFIRM_OPTION,
+    HARMLESS,
+    Findings,
+    Harm,
+    HarmCheck,
+    HarmKind,
+    IfUnmeasured,
+    Unmeasured,
+)
 from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION, BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
@@ -248,21 +258,28 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         )
 
 
-async def _read_harms(admin: BrokerAdmin, topic: TopicDescription) -> tuple[Harm, ...]:
-    """Return a harm if the topic is known to be compacted, and not known to be empty."""
-    configs = unknown_to_none(await best_effort(admin.client.topic_configs(topic.name))) or {}
-    if _POLICY not in configs or not TopicSettings(cleanup_policy=configs[_POLICY].value).is_compacted:
-        return ()
+async def _read_harms(admin: BrokerAdmin, topic: TopicDescription) -> Findings:
+    """Check whether the topic is compacted and has records. Either of the two can rule the harm out."""
+    name = topic.name
+    configs = await read_evidence(
+        admin.client.topic_configs(name), f"the configs of {name}", f"DescribeConfigs on topic {name}"
+    )
+    if not isinstance(configs, Unread):
+        policy = configs[_POLICY].value if _POLICY in configs else None
+        if not TopicSettings(cleanup_policy=policy).is_compacted:
+            return HARMLESS
     ranges = unknown_to_none(await best_effort(fetch_offset_ranges(admin, topic))) or {}
     count = total_offset_span(topic, ranges)
     if count == 0:
-        return ()
+        return HARMLESS
     records = "records that could not be counted" if count is None else f"up to {counted(count, 'record')}"
-    text = (
-        f"{topic.name} is compacted and has {records}. Most keys will map to another partition, where updates and "
-        "tombstones no longer replace their old values."
+    effect = (
+        "keys will map to another partition, where updates and tombstones no longer replace their old values."
     )
-    return (Harm(HarmKind.SPLIT_KEYS, text, topic.name),)
+    if isinstance(configs, Unread):
+        possible = Harm(HarmKind.SPLIT_KEYS, f"{name} has {records}. If it is compacted, most {effect}", name)
+        return (Unmeasured(possible, configs, IfUnmeasured.CONFIRM),)
+    return (Harm(HarmKind.SPLIT_KEYS, f"{name} is compacted and has {records}. Most {effect}", name),)
 
 
 def _copies_replica_count(context: PlanContext, change: AddPartitions) -> bool:

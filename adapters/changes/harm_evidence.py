@@ -1,0 +1,45 @@
+"""Reads the evidence of a harm check. A failed read is a value of its own, which cannot pass for "nothing found"."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable
+
+from ktui.adapters.changes.optional_reads import optional_timeout_s
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.frozen import frozen
+
+
+@frozen
+class Unread:
+    """Evidence that could not be read. It has no truth value, so it cannot be mistaken for an empty result."""
+
+    what: str
+    """The evidence, such as `the configs of orders`."""
+    permission: str
+    """The permission that reads it, such as `DescribeConfigs on topic orders`."""
+    cause: str | None = None
+    """The reason, unless the permission is missing."""
+
+    def __bool__(self) -> bool:
+        raise TypeError("Unread has no truth value: check `isinstance(value, Unread)` first.")
+
+    @property
+    def text(self) -> str:
+        """Return a sentence that says what would settle the check."""
+        if self.cause is None:
+            return f"To read {self.what}, ktui needs {self.permission}."
+        return f"ktui could not read {self.what}: {self.cause.rstrip('.')}."
+
+
+async def read_evidence[T](reading: Awaitable[T], what: str, permission: str) -> T | Unread:
+    """Await a read within the plan's timeout, and return its result or why there is none."""
+    try:
+        async with network_timeout(optional_timeout_s()):
+            return await reading
+    except AuthorizationError:
+        return Unread(what, permission)
+    except AdapterError as error:
+        return Unread(what, permission, str(error))
+    except TimeoutError:
+        return Unread(what, permission, "no response")
