@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from binascii import a2b_base64
 from collections.abc import Sequence
+from string import ascii_letters, digits
 from typing import Final
-from urllib.parse import unquote, unquote_plus
+from urllib.parse import unquote_to_bytes
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MASK, HiddenValues, MaskRule, Masks
@@ -39,6 +41,8 @@ _POSITION_HEADERS: Final = (
 _MIN_QUOTED_LENGTH: Final = 3
 """A shorter value occurs inside unrelated headers by chance, so it must equal the whole header."""
 _INTEGER_SIZES: Final = (4, 8)
+_FROM_URL_SAFE: Final = bytes.maketrans(b"-_", b"+/")
+_NOT_BASE64: Final = bytes(set(range(256)).difference(f"{ascii_letters}{digits}+/-_".encode()))
 
 
 def origin_headers(headers: Headers) -> Headers:
@@ -115,15 +119,32 @@ def _is_unmasked(name: str, rules: Sequence[MaskRule]) -> bool:
 
 
 def _quotes(header: bytes, values: Sequence[str]) -> bool:
-    """Return whether a header has one of the values as text, percent-encoded or as a binary integer."""
-    text = header.decode(errors="replace")
-    forms = {form.casefold() for form in (text, unquote(text), unquote_plus(text))}
-    if len(header) in _INTEGER_SIZES:
-        number = str(int.from_bytes(header, signed=True))
-        if len(number) >= _MIN_QUOTED_LENGTH and number in values:
-            return True
-    return any(
-        value in form if len(value) >= _MIN_QUOTED_LENGTH else value == form
-        for form in forms
-        for value in values
-    )
+    """Return whether a header has one of the values as text or a binary integer, even percent-encoded or in base64."""
+    if not values:
+        return False
+    unquoted = unquote_to_bytes(header) if b"%" in header else header
+    forms = {header, unquoted}
+    if b"+" in header:
+        forms.add(unquote_to_bytes(header.replace(b"+", b" ")))
+    symbols = unquoted.translate(_FROM_URL_SAFE, _NOT_BASE64)
+    decoded = _decode_base64(symbols)
+    for data in (header, decoded):
+        if len(data) in _INTEGER_SIZES:
+            number = str(int.from_bytes(data, signed=True))
+            if len(number) >= _MIN_QUOTED_LENGTH and number in values:
+                return True
+    forms.add(decoded)
+    if len(decoded) >= min(map(len, values)):
+        # Other text can precede the base64, as in a JWT, so its groups of four may start at any symbol.
+        forms.add(b"\0".join([_decode_base64(symbols[start:]) for start in (1, 2, 3)]))
+    for form in forms:
+        text = form.decode(errors="replace").casefold()
+        for value in values:
+            if value in text if len(value) >= _MIN_QUOTED_LENGTH else value == text:
+                return True
+    return False
+
+
+def _decode_base64(symbols: bytes) -> bytes:
+    """Decode symbols without padding. A single one at the end holds no whole byte."""
+    return a2b_base64((symbols[:-1] if len(symbols) % 4 == 1 else symbols) + b"==")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from base64 import b64encode, encodebytes, urlsafe_b64encode
 from datetime import UTC
 from types import SimpleNamespace
 
@@ -122,12 +123,28 @@ def test_exception_that_quotes_a_value_is_masked_but_its_class_and_position_stay
         (".name", rb'{"name":"Ann \"A\" Lee"}', rb'{"user":"Ann \"A\" Lee"}'),
         (".outbox.card", rb'{"outbox":"{\"card\":\"4111\"}"}', b"4111"),
         (".account", b'{"account":123456789}', (123456789).to_bytes(8)),
+        (".account", b'{"account":123456789}', b64encode((123456789).to_bytes(8))),
+        (".id", ORDER, b64encode(b"7")),
+        (".card", ORDER, b64encode(ORDER)),
+        (".card", ORDER, encodebytes(b" " * 46 + ORDER)),
+        (".name", b'{"name":"Ann>>>???"}', urlsafe_b64encode(b"Ann>>>???")),
+        (".name", b'{"name":"Ann>>>???"}', b"QW5uPj4%2BPz8%2F"),
+        *((".card", ORDER, b"x" * n + b"." + b64encode(b"4111").rstrip(b"=") + b".sig") for n in range(4)),
     ],
 )
 def test_header_with_a_masked_value_in_another_notation_is_hidden(field, data, copy) -> None:
     decoder = Decoder(masks=DeadLetterMasks((MaskRule("orders", field, RecordPart.KEY),)))
     original = record(topic="orders", key=data, headers=(("copy", copy), ("type", b"paid")))
     assert decoder.masked_headers(original) == (("copy", b"***"), ("type", b"paid"))
+
+
+@pytest.mark.parametrize(
+    "header",
+    [b"", b"A", b"=", b"\xff%", b64encode(b"another value"), b"0b7f6a52-9d0c-4c1e-8a55-3f2e7d41c9ab"],
+)
+def test_header_that_only_looks_like_base64_stays_visible(header) -> None:
+    original = record(topic="orders", value=ORDER, headers=(("id", header),))
+    assert DECODER.masked_headers(original) == original.headers
 
 
 def test_headers_are_hidden_if_a_dead_letter_has_null_for_a_value_that_could_not_be_deserialized() -> None:
