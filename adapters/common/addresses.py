@@ -56,6 +56,16 @@ def is_loopback(host: str) -> bool:
         return host == "localhost"
 
 
+def canonical_host(host: str) -> str:
+    """Return one spelling for the names of a host that are equal without a DNS lookup."""
+    name = host.lower().rstrip(".")
+    return "localhost" if name in ("127.0.0.1", "::1") else name
+
+
+def canonical_address(address: Address) -> Address:
+    return Address(canonical_host(address.host), address.port)
+
+
 def split_addresses(text: str) -> list[str]:
     """Split a list of addresses at commas, semicolons and whitespace."""
     return [part for part in _SEPARATORS.split(text) if part]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
+    from ktui.adapters.common.addresses import Address
     from ktui.adapters.common.masking import MaskRule
 
 
@@ -16,6 +17,10 @@ class GuardedProfile(NamedTuple):
     shares_address: bool = False
     is_identified: bool = False
     """Whether `cluster_ids` includes the cluster at the profile's present address."""
+    brokers: frozenset[Address] = frozenset()
+    """The profile's canonical addresses, while its cluster can be recognized only by advertising one of them."""
+    shares_route: bool = True
+    """Whether the profile and the connection use the same tunnel, or none."""
     environment: str | None = None
     color: str | None = None
     is_read_only: bool = False

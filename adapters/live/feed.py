@@ -179,7 +179,9 @@ class Feed:
         if self.cluster.target.guarded_profiles:
             from ktui.adapters.client.connections.guarded_profiles import with_masks
 
-            self.cluster.target = with_masks(self.cluster.target, state.snapshot.cluster_id)
+            self.cluster.target = with_masks(
+                self.cluster.target, state.snapshot.cluster_id, awaits_broker=True
+            )
         self.witness(state)
         self._on_state(state)
 

@@ -20,6 +20,7 @@ from ktui.tui.resources.topics import topic_location
 from ktui.tui.tty.charset import Charset
 
 if TYPE_CHECKING:
+    from ktui.adapters.client.connections.advertised_brokers import Advertisement
     from ktui.adapters.common.guarded_profile import GuardedProfile
 
 
@@ -84,13 +85,16 @@ class ConsoleSettings:
     target: ConnectionConfig | None = field(default=None, repr=False)
     recognized: GuardedProfile | None = None
     """The profile that this cluster belongs to, if the console was opened without it."""
+    advertised: Advertisement | None = field(default=None, compare=False, repr=False)
+    """The brokers' addresses when the profiles were last compared with them."""
 
     def for_cluster(self, cluster_id: str | None) -> ConsoleSettings:
         """Return the settings with the safeguards that profiles enforce on this cluster, and engage their lock."""
         if self.target is None or not self.target.guarded_profiles:
             return self
-        from ktui.adapters.client.connections.guarded_profiles import recognize, with_safeguards
+        from ktui.adapters.client.connections.guarded_profiles import recognize, with_masks, with_safeguards
 
+        advertised = self.target.advertised.of(cluster_id)  # Read first, because another thread updates it.
         target = with_safeguards(self.target, cluster_id)
         if target.is_locked:
             self.lock.engage()
@@ -100,9 +104,16 @@ class ConsoleSettings:
             environment=(profile or target).environment,
             color=(profile or target).color,
             is_read_only=target.is_read_only,
-            mask_rules=target.mask_rules,
+            mask_rules=with_masks(target, cluster_id, awaits_broker=True).mask_rules,
             recognized=profile,
+            advertised=advertised,
         )
+
+    def lacks_advertisement(self, cluster_id: str | None) -> bool:
+        """Return whether the cluster has advertised addresses that `for_cluster` has not seen."""
+        if self.target is None or not self.target.guarded_profiles:
+            return False
+        return self.target.advertised.of(cluster_id) != self.advertised
 
     @property
     def shown_name(self) -> str:

@@ -10,14 +10,13 @@ from urllib.parse import urlsplit
 
 from ktui.adapters.client.connections.config import ConnectionConfig, is_production
 from ktui.adapters.client.connections.guarded_profiles import with_masks
-from ktui.adapters.common.addresses import is_loopback
+from ktui.adapters.common.addresses import Address, canonical_address, canonical_host, is_loopback
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.guarded_profile import GuardedProfile
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.tui.profiles.profile import Profile
 from ktui.tui.profiles.remembered_clusters import clusters_of
 
-_LOCALHOST: Final = ("localhost", "127.0.0.1", "::1")
 _DEFAULT_WEB_PORTS: Final = (80, 443)
 
 
@@ -57,13 +56,17 @@ def with_guarded_profiles(
             continue
         clusters = clusters_of(profile)
         shares_address = shares_service or bool(endpoints & _endpoints(profile))
-        if clusters.ids or shares_address:
+        is_settled = is_chosen or clusters.is_current
+        brokers = frozenset[Address]() if is_settled else _comparable_brokers(profile, target)
+        if clusters.ids or shares_address or brokers:
             guarded.append(
                 GuardedProfile(
                     profile.name,
                     clusters.ids,
                     shares_address=shares_address,
                     is_identified=clusters.is_current and not shares_registry,
+                    brokers=brokers,
+                    shares_route=profile.via == _tunnel(target),
                     environment=profile.environment,
                     color=profile.color,
                     is_read_only=profile.is_read_only,
@@ -96,6 +99,22 @@ def is_at_own_address(target: ConnectionConfig, profile: Profile) -> bool:
     return not _endpoints(profile).isdisjoint(_endpoints(target))
 
 
+def _tunnel(target: ConnectionConfig) -> str | None:
+    return None if target.via is None else target.via.written
+
+
+def _comparable_brokers(profile: Profile, target: ConnectionConfig) -> frozenset[Address]:
+    """Return those of the profile's brokers whose addresses can mean the same on the target's route."""
+    tunnel = _tunnel(target)
+    if profile.via and tunnel and profile.via != tunnel:  # Staging and production often use the same names.
+        return frozenset()
+    return frozenset(
+        canonical_address(address)
+        for address in profile.bootstrap_servers
+        if profile.via == tunnel or not is_loopback(address.host)
+    )
+
+
 def _endpoints(cluster: Profile | ConnectionConfig) -> set[_Endpoint]:
     found = [(address, "") for address in (*cluster.bootstrap_servers, *cluster.bootstrap_controllers)]
     if cluster.zookeeper:
@@ -106,15 +125,13 @@ def _endpoints(cluster: Profile | ConnectionConfig) -> set[_Endpoint]:
             found += [(address, ensemble.chroot) for address in ensemble.addresses]
     return {
         _Endpoint(
-            _canonical(address.host), address.port, chroot, bool(cluster.via) and is_loopback(address.host)
+            canonical_host(address.host),
+            address.port,
+            chroot,
+            bool(cluster.via) and is_loopback(address.host),
         )
         for address, chroot in found
     }
-
-
-def _canonical(host: str) -> str:
-    name = host.lower().rstrip(".")
-    return _LOCALHOST[0] if name in _LOCALHOST else name
 
 
 def _workers(cluster: Profile | ConnectionConfig) -> set[_Endpoint]:
@@ -130,5 +147,5 @@ def _services(cluster: Profile | ConnectionConfig, texts: Iterable[str | None]) 
                 host = url.hostname or ""
                 is_tunneled = bool(cluster.via) and is_loopback(host)
                 port = 0 if url.port is None or url.port in _DEFAULT_WEB_PORTS else url.port
-                found.add(_Endpoint(_canonical(host), port, url.path, is_tunneled))
+                found.add(_Endpoint(canonical_host(host), port, url.path, is_tunneled))
     return found

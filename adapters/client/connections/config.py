@@ -14,6 +14,7 @@ from ktui.adapters.authentication.security import (
     Security,
     TlsSettings,
 )
+from ktui.adapters.client.connections.advertised_brokers import AdvertisedBrokers
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
@@ -141,6 +142,8 @@ class ConnectionConfig:
     """Whether to always read topic configs from ZooKeeper-mode brokers, which can block them during an outage."""
     guarded_profiles: tuple[GuardedProfile, ...] = field(default=(), compare=False, repr=False)
     """The other profiles with safeguards whose cluster this may turn out to be."""
+    advertised: AdvertisedBrokers = field(default_factory=AdvertisedBrokers, compare=False, repr=False)
+    """What the connections have learned for `guarded_profiles`. All copies of the settings share it."""
     own_mask_rules: tuple[MaskRule, ...] = field(default=(), compare=False, repr=False)
     """The masks that the connection had before those of `guarded_profiles` were added."""
     profile_allows_writes: bool = field(default=False, compare=False, repr=False)

@@ -6,15 +6,33 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import is_loopback
 
 if TYPE_CHECKING:
+    from ktui.adapters.client.connections.advertised_brokers import Advertisement
     from ktui.adapters.common.guarded_profile import GuardedProfile
 
 
 def recognize(target: ConnectionConfig, cluster_id: str | None) -> tuple[GuardedProfile, ...]:
     """Return the profiles of this cluster, locked ones first."""
-    found = (profile for profile in target.guarded_profiles if profile.guards(cluster_id))
+    advertised = target.advertised.of(cluster_id)
+    found = (
+        profile
+        for profile in target.guarded_profiles
+        if profile.guards(cluster_id) or (advertised is not None and _is_advertised(profile, advertised))
+    )
     return tuple(sorted(found, key=lambda profile: not profile.is_locked))
+
+
+def _is_advertised(profile: GuardedProfile, advertised: Advertisement) -> bool:
+    """Return whether a cluster advertises one of the profile's brokers, at an address that means the same to both.
+
+    Any container may advertise `localhost:9092`, and a name behind a tunnel may exist on both of its sides.
+    """
+    return any(
+        advertised.is_reached or (profile.shares_route and not is_loopback(address.host))
+        for address in profile.brokers & advertised.addresses
+    )
 
 
 def added_safeguards(target: ConnectionConfig, cluster_id: str | None) -> tuple[GuardedProfile, ...]:
@@ -33,11 +51,18 @@ def added_safeguards(target: ConnectionConfig, cluster_id: str | None) -> tuple[
     )
 
 
-def with_masks(target: ConnectionConfig, cluster_id: str | None) -> ConnectionConfig:
-    """Return the target with its own masks and this cluster's. While the ID is unknown, it has every profile's."""
+def with_masks(
+    target: ConnectionConfig, cluster_id: str | None, *, awaits_broker: bool = False
+) -> ConnectionConfig:
+    """Return the target with its own masks and this cluster's. While the ID is unknown, it has every profile's.
+
+    `awaits_broker` is for an ID that may come from ZooKeeper or a controller, before the brokers' addresses.
+    """
     if not target.guarded_profiles:
         return target
     profiles = target.guarded_profiles if cluster_id is None else recognize(target, cluster_id)
+    if awaits_broker and target.advertised.of(cluster_id) is None:
+        profiles = (*profiles, *(profile for profile in target.guarded_profiles if profile.brokers))
     rules = (*target.own_mask_rules, *(rule for profile in profiles for rule in profile.mask_rules))
     return replace(target, mask_rules=tuple(dict.fromkeys(rules)))
 

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from functools import partial
+
+from ktui.adapters.client.connections.advertised_brokers import AdvertisedBrokers
 from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.identity import ClusterIdentity
@@ -20,11 +23,11 @@ _COMMON_VERSION = 4
 """The Metadata version that every broker from Kafka 0.11 to 4.x supports."""
 
 
-async def read_cluster_id(link: Link) -> str | None:
+async def read_cluster_id(link: Link, advertised: AdvertisedBrokers | None = None) -> str | None:
     """Return the cluster id of a broker or controller, or None if the node reports none.
 
     A broker gets a Metadata request for no topics: it needs no permission, creates nothing, and its response does
-    not grow with the number of partitions.
+    not grow with the number of partitions. The brokers that it lists are added to `advertised`.
     """
     if ApiKey.METADATA not in await link.versions():
         # Imported late, because `status` sends its first request before the Metadata decoder is loaded.
@@ -34,7 +37,12 @@ async def read_cluster_id(link: Link) -> str | None:
     if not await supports(link, ApiKey.METADATA, _FIRST_VERSION_WITH_ID):
         return None
     raw = await fetch_metadata(link, [])
-    return _decode_header(raw.version, raw.data).cluster_id or None
+    header = _decode_header(raw.version, raw.data)
+    if advertised is not None and header.cluster_id:
+        advertised.add(
+            header.cluster_id, link.address, (Address(each.host, each.port) for each in header.brokers)
+        )
+    return header.cluster_id or None
 
 
 def brokers_named_at_verification(pool: LinkPool) -> dict[int, Address]:
@@ -55,7 +63,7 @@ def verified_pool(target: ConnectionConfig) -> BrokerPool:
     body = encode_metadata(_COMMON_VERSION, [])
     early_request = RawRequest(ApiKey.METADATA, _COMMON_VERSION, body, is_flexible=False)
     identity = ClusterIdentity(
-        read_cluster_id,
+        partial(read_cluster_id, advertised=target.advertised),
         target.expect_cluster_id,
         early_request=early_request,
         on_verified=target.remember_cluster,

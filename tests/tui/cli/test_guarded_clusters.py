@@ -17,6 +17,7 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.guarded_profiles import recognize, with_masks, with_safeguards
+from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError, GuardError, NoResponseError
@@ -27,6 +28,7 @@ from ktui.adapters.connectors.model import Connector
 from ktui.adapters.live import diagnostics
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.tunnels.parse import parse_via
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.application import startup_preview
 from ktui.tui.cli.cluster.doctor import _check_brokers
@@ -40,6 +42,7 @@ from ktui.tui.tty.charset import Charset
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.clusters.simulated.cluster import SimulatedCluster
+from tests.support.clusters.simulated.state import address_of
 from tests.support.programs.commands import run_command
 from tests.support.programs.emulator import Emulator
 from tests.support.programs.terminal import ktui
@@ -125,6 +128,69 @@ async def test_audit_log_names_the_recognized_profile(cluster, expected, tmp_pat
     await executor.apply(await executor.plan(DeleteTopic("orders")), typed="orders")
     lines = (tmp_path / "audit.jsonl").read_text().splitlines()
     assert [json.loads(line)["cluster"] for line in lines] == [expected] * 2
+
+
+def advertise(target: ConnectionConfig, brokers: str, cluster_id: str = "cluster-a") -> None:
+    target.advertised.add(cluster_id, target.bootstrap_servers[0], parse_addresses(brokers, "-b"))
+
+
+JUMP = 'via = "ssh:jump"\n'
+
+
+@pytest.mark.parametrize(
+    ("profile", "at", "via", "advertised", "is_recognized"),
+    [
+        pytest.param("", "c.invalid:1", None, "B.invalid:1,c.invalid:1", True, id="another broker"),
+        pytest.param("", "balancer.invalid:1", None, "b.invalid:1", True, id="load balancer"),
+        pytest.param("", "c.invalid:1", None, "b.invalid:2,c.invalid:1", False, id="another port"),
+        pytest.param("", "localhost:2", None, "localhost:1,127.0.0.1:2", True, id="local cluster"),
+        pytest.param("", "localhost:2", None, "localhost:1", False, id="container with a mapped port"),
+        pytest.param("", "localhost:2", "ssh:jump", "localhost:1,localhost:2", False, id="remote loopback"),
+        pytest.param(JUMP, "c.invalid:1", "ssh:jump", "b.invalid:1", True, id="same tunnel"),
+        pytest.param(JUMP, "c.invalid:1", "ssh:other", "b.invalid:1,c.invalid:1", False, id="another tunnel"),
+        pytest.param(JUMP, "c.invalid:1", None, "b.invalid:1,c.invalid:1", True, id="inside the network"),
+        pytest.param(JUMP, "localhost:2", None, "b.invalid:1", False, id="container with the same name"),
+        pytest.param(ID.replace("-a", "-b"), "c.invalid:1", None, "b.invalid:1,c.invalid:1", False, id="known ID"),
+    ],
+)  # fmt: skip
+def test_cluster_is_recognized_by_the_addresses_that_it_advertises(
+    profile, at, via, advertised, is_recognized
+):
+    target = target_with(profile + PRODUCTION + MASKED, at=at, via=via and parse_via(via))
+    advertise(target, advertised)
+    guarded = with_safeguards(target, "cluster-a")
+    assert (guarded.is_locked, bool(guarded.mask_rules)) == (is_recognized, is_recognized)
+    assert not recognize(target, "other")
+
+
+def test_named_profile_keeps_its_own_rules_whatever_the_cluster_advertises():
+    target = target_with(PRODUCTION, "", name="p1")
+    advertise(target, "b.invalid:1,127.0.0.1:1")
+    assert not recognize(target, "cluster-a")
+
+
+async def test_first_connection_to_another_broker_is_guarded(tmp_path):
+    config_path().write_text(
+        f'[profiles.prod]\nbootstrap_servers = "{address_of(1)}"\n{PRODUCTION}{PROTECTED}'
+    )
+    target = with_known_profiles(ConnectionConfig((address_of(2),)))
+    async with SimulatedCluster(topics={"orders": 1}).connected() as kafka:
+        kafka.pool = verified_pool(target)
+        plan = await executor_for(kafka, target, tmp_path).plan(DeleteTopic("orders"))
+    assert [refusal.guard for refusal in plan.refusals] == [GuardName.LOCKED, GuardName.PROTECTED]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("advertised", "is_guarded"), [("b.invalid:1", True), ("c.invalid:1", False)])
+async def test_console_keeps_the_masks_until_a_broker_has_named_the_others(advertised, is_guarded):
+    target = target_with(PRODUCTION + MASKED, at="c.invalid:1")
+    async with console(target=target, mask_rules=target.mask_rules) as ui:
+        await ui.publish(replace(small(), cluster_id="cluster-a"))  # ZooKeeper reports the ID first.
+        assert ui.app.state.settings.mask_rules
+        advertise(target, advertised)
+        await ui.publish(replace(small(), cluster_id="cluster-a"))
+        settings = ui.app.state.settings
+        assert (settings.lock.is_locked, bool(settings.mask_rules)) == (is_guarded, is_guarded)
 
 
 async def test_doctor_names_the_recognized_profile(monkeypatch):
