@@ -19,7 +19,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
 from ktui.adapters.live.config_readers import ConfigReaders
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.polling.settings import SettingsPoller
@@ -93,13 +93,28 @@ class ConfigSourcePoller(Poller):
         """Return the session with the discovered ensemble, if there can be one. Raises AdapterError."""
         return await self._readers.get().connect(self.state.any_broker())
 
+    async def require_session(self) -> ZkSession:
+        """Return that session, and wait for it even on a route that has failed before. Raises AdapterError."""
+        reader = self._readers.get()
+        link = self.state.any_broker()
+        if (session := await reader.connect(link)) is None:
+            await reader.check_ensemble(link, always_waits=True)
+            session = await reader.connect(link)
+        if session is not None:
+            return session
+        if (access := reader.discovered) is None:
+            raise NoResponseError(reader.undiscovered_reason)
+        raise NoResponseError(
+            f"{access.ensemble}: {access.failure.reason if access.failure else 'no response'}"
+        )
+
     async def is_zookeeper_working(self) -> bool | None:
         """Return what a discovered ensemble shows, or None if only a broker can tell."""
         reader = self._readers.get()
         with suppress(AdapterError):
             if await self.session() is not None:
                 return True
-        return False if reader.suspects_outage and not self._policy.allows() else None
+        return False if reader.suspects_outage and not self._policy.allows_config_read() else None
 
     async def retry(self) -> bool:
         """End the evidence of an outage at the user's request, and return whether there was any to end."""
@@ -151,7 +166,9 @@ class ConfigSourcePoller(Poller):
             if time.monotonic() - self._checked_at >= _CHANGES_INTERVAL_S:
                 self._checked_at = time.monotonic()
                 self._settings.reread(await reader.changed_topics(self.state.any_broker()))
-        source = reader, reader.reach, reader.defaults
+        # A monitor that skips its reads at first must not wait for the next refresh once it may send them.
+        may_read = self._policy.role is Role.WATCH and self._policy.allows_config_read()
+        source = reader, reader.reach, reader.defaults, may_read
         if self._source not in (None, source):
             self._settings.refresh_all()
         self._source = source

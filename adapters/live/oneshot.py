@@ -722,6 +722,7 @@ async def open_cluster(
     at_any_size: bool = False,
     ahead: HeadStart | None = None,
     for_change: bool = False,
+    needs_configs: bool | None = None,
     follows_replacement: bool = False,
     with_timeline: bool = True,
     scope: Scope = LIVE,
@@ -735,6 +736,7 @@ async def open_cluster(
     cluster this needs `at_any_size`, because every broker must list all its replicas.
 
     `for_change` leaves an address that leads to another cluster to the change executor, which audits its refusal.
+    Without `needs_configs`, which defaults to `for_change`, topic configs that could block a broker may be skipped.
     `with_timeline` tracks changes, including unclean leader elections, if the scope follows them.
     """
     changed = asyncio.Event()
@@ -752,6 +754,7 @@ async def open_cluster(
         scope=LIVE if target.live_log else scope,
         role=role,
     )
+    live_cluster.pool.guard.policy.needs_configs = for_change if needs_configs is None else needs_configs
     live_cluster.pool.shares_connections = not scope.follows_changes
     live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
     live_cluster.poll.internal_topics.is_on_demand = True

@@ -10,9 +10,13 @@ from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.adapters.topic_diff.side import Side
 
 
-async def open_side(stack: AsyncExitStack, name: str, target: ConnectionConfig) -> Side:
+async def open_side(
+    stack: AsyncExitStack, name: str, target: ConnectionConfig, *, needs_configs: bool = False
+) -> Side:
     """Connect to a cluster and load its topics. It stays open as long as the stack. Raises AdapterError."""
-    cluster = await stack.enter_async_context(open_cluster(target, with_timeline=False, scope=WHOLE_CLUSTER))
+    cluster = await stack.enter_async_context(
+        open_cluster(target, needs_configs=needs_configs, with_timeline=False, scope=WHOLE_CLUSTER)
+    )
     side = Side(name, cluster.pool, require_topics(await cluster.snapshot()), target.timeout_s)
     if cluster.zookeeper is not None:
         await side.client.metadata()  # ZooKeeper lists the topics even if every broker is down.

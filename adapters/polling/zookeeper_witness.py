@@ -133,7 +133,7 @@ class ZooKeeperWitnessPoller(Poller):
         is_route_lost = self.is_route_lost() and not self.policy.is_overridden
         if is_route_lost and self.policy.role in (Role.COMMAND, Role.WATCH):
             return False  # The evidence of an outage takes the place of a broker's response.
-        if is_route_lost or not self.policy.allows():
+        if is_route_lost or not self.policy.allows_config_read():
             self._has_held_back = True
             return False if self.has_stopped is not None and await self.has_stopped() else None
         if not names:

@@ -8,6 +8,7 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from tempfile import mkdtemp
 from typing import Final
 
 import pytest
@@ -52,9 +53,10 @@ def assert_brokers_serve(sandbox: Sandbox) -> None:
     assert errors == [None] * len(BROKERS)
 
 
-def run(state: dict[str, str], *words: str) -> subprocess.CompletedProcess[str]:
+def run(state: dict[str, str], *words: str, lines: str = "") -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         ktui(*words),
+        input=lines,
         capture_output=True,
         text=True,
         env=environment(**state),
@@ -107,6 +109,42 @@ def test_polling_during_a_zookeeper_outage_blocks_no_request_handler(
         wait_until(
             lambda: run(state, *read_configs).returncode == 0, SERVER_PATIENCE_S, "configs can be read again"
         )
+
+
+def test_jobs_in_new_containers_block_no_request_handler(sandbox: Sandbox, tmp_path: Path) -> None:
+    def job(command: str, lines: str = "") -> subprocess.CompletedProcess[str]:
+        state = {"XDG_STATE_HOME": mkdtemp(dir=tmp_path)}
+        return run(state, *command.split(), "-b", sandbox.bootstrap_servers, lines=lines)
+
+    reset = f"group reset billing --topic {TOPIC} --to-earliest --execute"
+    assert job(f"topic create large --partitions 1 --config max.message.bytes={1 << 22}").returncode == 0
+    for _ in range(8):  # Each broker fetches its block of producer IDs from ZooKeeper.
+        assert job(f"produce {TOPIC}", "beat\n").returncode == 0
+    assert (ran := job(reset)).returncode == 0, ran.stderr
+    sandbox.inject_fault(FaultAction.KILL, "zookeeper-1")
+    for command, lines in (
+        (f"produce {TOPIC}", "beat\n"),
+        (f"produce {TOPIC} --json", '{"key": "c42", "value": "beat"}\n'),
+        ("produce large", "x" * 2_000_000 + "\n"),
+        (f"tail {TOPIC} --from earliest", ""),
+        ("topic list", ""),
+        (f"topic describe {TOPIC}", ""),
+        (f"topic backup {TOPIC} {tmp_path / 'backup'}", ""),
+        (f"topic keys {TOPIC}", ""),
+        (f"topic traffic {TOPIC}", ""),
+        ("partition list", ""),
+        ("partition elect", ""),
+        ("broker list", ""),
+        ("group list", ""),
+        ("group describe billing", ""),
+        (reset, ""),
+        (f"dlq send-back {TOPIC} --to large", ""),
+        ("status", ""),
+    ):
+        ran = job(command, lines)
+        assert ran.returncode == 0, f"{command}: {ran.stderr}"
+    assert [BrokerProbe(sandbox, each).blocked_handlers(of=2) for each in BROKERS] == [0, 0]
+    assert_brokers_serve(sandbox)
 
 
 def test_controller_killed_during_a_zookeeper_outage_is_no_longer_shown_as_the_controller(

@@ -106,12 +106,12 @@ def _from_profile(flag: str, name: str, given: ConnectionConfig) -> NamedCluster
     return NamedCluster(name, config)
 
 
-async def open_named(stack: AsyncExitStack, cluster: NamedCluster) -> Side:
+async def open_named(stack: AsyncExitStack, cluster: NamedCluster, *, needs_configs: bool = True) -> Side:
     """Open a cluster. An error names it, and never has exit code 1, which these commands keep for their findings."""
     from ktui.adapters.live.sides import open_side
 
     try:
-        return await open_side(stack, *cluster)
+        return await open_side(stack, *cluster, needs_configs=needs_configs)
     except WrongClusterError:
         raise
     except AdapterError as error:

@@ -29,7 +29,7 @@ class ConfigReader(Protocol):
     async def describe(
         self, link: Link, names: Sequence[str], keys: Sequence[str] | None, *, with_documentation: bool
     ) -> ConfigsByTopic:
-        """Return a broker's own response."""
+        """Return a broker's own response. A process whose reads are optional gets the result of `read`."""
 
     async def blocking_link(self, link: Link) -> Link:
         """Return the link to use instead of `link` for a blocking read."""

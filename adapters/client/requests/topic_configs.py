@@ -30,7 +30,7 @@ async def describe_topic_configs(
 async def describe_topic_configs_all(
     link: Link, name: str, *, include_documentation: bool = False
 ) -> Mapping[str, ConfigValue]:
-    """Return all effective configs of one topic, always from a broker. Raises RequestError if it returns an error."""
+    """Return all effective configs of one topic. Raises RequestError if they are refused, or the read is skipped."""
     if (reader := await config_reader_for(link)) is not None:
         described = await reader.describe(link, [name], None, with_documentation=include_documentation)
     else:

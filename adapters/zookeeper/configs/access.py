@@ -165,6 +165,17 @@ class DiscoveredAccess:
         return self.reach is Reach.DOWN or (self.failure is not None and self._route.state is RouteState.LOST)
 
     @property
+    def is_silent(self) -> bool:
+        """Whether no server responded to the last dial, be it of this process or of an earlier one."""
+        if self.failure is not None:
+            return self.failure.cause not in (Cause.AUTHENTICATION, Cause.UNUSABLE)
+        return self._route.state.seems_down or self._route.state is RouteState.NO_ACCESS
+
+    def claim_trial(self) -> bool:
+        """Return whether a broker should be asked now, to tell a port that has always refused from an outage."""
+        return self.failure is not None and self._route.claim_trial()
+
+    @property
     def outage(self) -> Outage | None:
         """The evidence of an outage, or None if there is none."""
         if not self.is_gone:

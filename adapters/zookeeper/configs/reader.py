@@ -10,7 +10,7 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
+from ktui.adapters.client.connections.blocking.guard import has_unanswered_request, unanswered_brokers
 from ktui.adapters.client.connections.blocking.policy import (
     PURPOSE,
     DeniedByPolicyError,
@@ -61,6 +61,8 @@ _REDISCOVERY_S: Final = 15.0
 _HIDDEN_RETRY_S: Final = 600.0
 _CHECKED_S: Final = 2.0
 """The requests of one step share a check of the ensemble."""
+_TRIAL_S: Final = 10.0
+"""The concurrent batches of one read share a trial."""
 
 
 class _NotReadError(RequestError):
@@ -103,6 +105,7 @@ class TopicConfigReader:
         """The time before which a last value is read again, if the policy allows."""
         self._policy.reach = lambda: self.reach
         self._policy.outage = lambda: None if self.discovered is None else self.discovered.outage
+        self._policy.is_ensemble_silent = lambda: self.discovered is not None and self.discovered.is_silent
         if self._policy.role is Role.CONSOLE and not self._policy.is_overridden:
             self.last_values = LastValues(StoredDocument(cluster_id, "configs"), topic_ids)
 
@@ -132,8 +135,8 @@ class TopicConfigReader:
         return self.discovered is not None and self.discovered.is_gone
 
     async def read(self, link: Link, names: Sequence[str], keys: Sequence[str] | None) -> ConfigsByTopic:
-        if self._policy.is_exempt:
-            return await self.describe(link, names, keys)
+        if self._policy.is_exempt and not self._policy.are_configs_optional:
+            return await self._ask_broker(link, names, keys)
         results = await self._read_znodes(link, names)
         if results is None and self.last_values is None:
             return await self._describe_if_allowed(link, names, keys)
@@ -146,6 +149,18 @@ class TopicConfigReader:
         return _only_keys(results, keys)
 
     async def describe(
+        self,
+        link: Link,
+        names: Sequence[str],
+        keys: Sequence[str] | None,
+        *,
+        with_documentation: bool = False,
+    ) -> ConfigsByTopic:
+        if self._policy.are_configs_optional and not with_documentation:
+            return await self.read(link, names, keys)
+        return await self._ask_broker(link, names, keys, with_documentation=with_documentation)
+
+    async def _ask_broker(
         self,
         link: Link,
         names: Sequence[str],
@@ -371,15 +386,27 @@ class TopicConfigReader:
     async def _describe_if_allowed(
         self, link: Link, names: Sequence[str], keys: Sequence[str] | None
     ) -> ConfigsByTopic:
+        self._start_trial_if_due()
         await self._check_before_read(link)
         # In an incident, everybody lists topics, and can do without their configs.
         is_pointless = self._policy.role is Role.COMMAND and self._seems_down
         with suppress(DeniedByPolicyError):
-            if self._policy.allows() and not is_pointless:
-                return await self.describe(link, names, keys)
+            if self._policy.allows_config_read() and not is_pointless:
+                return await self._ask_broker(link, names, keys)
         if self.reach is Reach.READABLE and (results := await self._read_znodes(link, names)) is not None:
             return _only_keys(results, keys)  # A dial in the background has just regained access.
         return dict.fromkeys(names, _NotReadError(0, "NOT_SENT", str(self._policy.denial("DescribeConfigs"))))
+
+    def _start_trial_if_due(self) -> None:
+        """Let `status` ask a broker now and then, because a port that has always refused may be firewalled."""
+        if (
+            self._policy.role is not Role.STATUS
+            or self.discovered is None
+            or self.reach is not Reach.DOUBTFUL
+        ):
+            return
+        if not has_unanswered_request(self._cluster_id) and self.discovered.claim_trial():
+            self._policy.trial_until = time.monotonic() + _TRIAL_S
 
     @property
     def _seems_down(self) -> bool:

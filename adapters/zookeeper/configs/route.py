@@ -10,6 +10,8 @@ from typing import Final, NamedTuple
 from ktui.adapters.zookeeper.configs.stored import StoredDocument, digest
 
 NO_ACCESS_RETRY_S: Final = 600.0
+_TRIAL_INTERVAL_S: Final = 12 * 3600.0
+"""Longer than most outages, because each trial during one blocks a broker thread."""
 _LEGACY: Final = "reach"
 """The file in which 0.5.0 kept one flag for all routes. It is only read."""
 
@@ -90,7 +92,7 @@ def may_seem_down(cluster_id: str | None) -> bool:
 
 
 class RouteRecord:
-    """The state of one route, which all processes with this state directory share."""
+    """The state of one route, which all processes with this state directory share. Its file's time dates it."""
 
     def __init__(
         self, cluster_id: str | None, ensemble: str, via: str, *, is_given: bool, requires_tls: bool = False
@@ -112,6 +114,13 @@ class RouteRecord:
     def is_saved(self) -> bool:
         return self._saved is not RouteState.UNKNOWN
 
+    def claim_trial(self) -> bool:
+        """Return whether a route that has never worked is due for a read through a broker, and restart the wait."""
+        is_due = self.state is RouteState.FAILING and (self._record.age_s() or 0) >= _TRIAL_INTERVAL_S
+        if is_due:
+            self._record.save(state=self.state)
+        return is_due and (self._record.age_s() or 0) < _TRIAL_INTERVAL_S  # The file may be read-only.
+
     def update(self, failure: DialFailure | None, *, is_known_up: bool = False) -> None:
         """Record the result of a dial."""
         if (saved := _saved_state(self._record)) not in (self._saved, RouteState.UNKNOWN):
@@ -120,7 +129,10 @@ class RouteRecord:
             self.state = RouteState.READABLE
         else:
             self.state = state_after(self.state, failure.cause, is_known_up=is_known_up)
-        if self.state is not saved:
+        # No firewall accepts a connection and then hangs, so that restarts the wait for a trial.
+        is_hung = failure is not None and failure.cause is Cause.HUNG
+        restarts_wait = self.state is RouteState.FAILING and (is_hung or self._record.age_s() is None)
+        if self.state is not saved or restarts_wait:
             self._record.save(state=self.state)
         self._saved = _saved_state(self._record)
 

@@ -81,7 +81,7 @@ async def set_level(target: ConnectionConfig, change: SetLogLevel) -> int:
         if not is_failure:
             print_change_result(safe(message))
 
-    async with open_cluster(target, for_change=True) as cluster:
+    async with open_cluster(target, for_change=True, needs_configs=False) as cluster:
         await cluster.wait_until_reachable()
         timers = cluster.log_level_timers
         timers.report = on_restore

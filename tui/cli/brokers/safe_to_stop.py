@@ -75,7 +75,7 @@ async def check_safe_to_stop(
     wait = _WaitDeadline(wait_s)
     while True:
         try:
-            async with open_cluster(target, with_settings=True) as cluster:
+            async with open_cluster(target, with_settings=True, needs_configs=True) as cluster:
                 assessment = await _poll_until_safe(cluster, ids, rack, margin, wait)
             break
         except (RequestError, NotSupportedError) as error:

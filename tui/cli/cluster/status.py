@@ -75,7 +75,12 @@ def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     metavar="[DURATION]",
     help="Also check consumer groups, and observe lagging groups for this long. Use at least 20s.  [default: 30s]",
 )
-@click.option("--strict", "is_strict", is_flag=True, help="Also exit 2 if ZooKeeper may be down.")
+@click.option(
+    "--strict",
+    "is_strict",
+    is_flag=True,
+    help="Also exit 2 if ZooKeeper may be down, or min ISR is unknown without access to it.",
+)
 @click.option(
     "--all-profiles",
     is_flag=True,

@@ -31,7 +31,7 @@ class StatusReport(NamedTuple):
     """The problems that the check found."""
 
     def code(self, *, is_strict: bool) -> ExitCode:
-        """Return the exit code for this report. With `is_strict`, a ZooKeeper that may be down fails the check."""
+        """Return the exit code for this report. With `is_strict`, doubts about ZooKeeper fail the check."""
         if unreachable_listeners(self.wrong) is not None:
             return ExitCode.NO_CONNECTION
         codes = {health_exit_code(self.snapshot, self.wrong)}
@@ -39,7 +39,7 @@ class StatusReport(NamedTuple):
             codes.add(ExitCode.NO_CONNECTION)
         if self.groups.faults and _has_unread_groups(self.snapshot, self.groups):
             codes.add(ExitCode.INCOMPLETE)
-        if is_strict and _may_zookeeper_be_down(self.snapshot, self.wrong):
+        if is_strict and (_may_zookeeper_be_down(self.snapshot, self.wrong) or _lacks_min_isr(self.snapshot)):
             codes.add(ExitCode.NO_CONNECTION)
         return worst_code(codes)
 
@@ -103,6 +103,17 @@ def _may_zookeeper_be_down(snapshot: ClusterSnapshot, problems: ProblemsSnapshot
     zookeeper = problems.of(ProblemKind.ZOOKEEPER_UNREACHABLE)
     is_unreachable = any(problem.affects_health and not problem.may_be_running for problem in zookeeper)
     return is_unreachable or snapshot.discovered_outage is not None
+
+
+def _lacks_min_isr(snapshot: ClusterSnapshot) -> bool:
+    """Return whether ZooKeeper has kept ktui from reading a min ISR that decides whether a topic accepts writes."""
+    from ktui.adapters.cluster.model import MIN_ISR, Mode
+    from ktui.adapters.common.errors import FailureKind
+
+    kinds = (FailureKind.WITHHELD, FailureKind.ZOOKEEPER_SUSPECTED, FailureKind.TIMEOUT)
+    return snapshot.mode is not Mode.KRAFT and any(
+        fault.what == MIN_ISR and fault.kind in kinds for fault in snapshot.faults
+    )
 
 
 def _has_unread_groups(snapshot: ClusterSnapshot, groups: GroupsSnapshot) -> bool:

@@ -52,7 +52,7 @@ async def show_configs_of_topics(
 
     Raises RequestError if a key does not exist.
     """
-    async with open_cluster(target, scope=ALL_TOPICS) as cluster:
+    async with open_cluster(target, needs_configs=True, scope=ALL_TOPICS) as cluster:
         topics, errors = select_topics(require_topics(await cluster.snapshot()), words)
         names = [topic.name for topic in topics if not topic.is_deleting]
         client = KafkaClient(cluster.pool, timeout_s=target.timeout_s)

@@ -53,7 +53,7 @@ async def show_configs(
     Without `keys` or `is_all`, only overrides are printed. Raises RequestError if a key does not exist.
     `may_be_key` says that the topic's name could have been meant as a config.
     """
-    async with open_cluster(target, scope=BROKERS) as cluster:
+    async with open_cluster(target, needs_configs=True, scope=BROKERS) as cluster:
         await cluster.snapshot()
         admin = cluster.operator.admin
         if owner.kind is ConfigResourceType.TOPIC:

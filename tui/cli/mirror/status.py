@@ -29,7 +29,9 @@ from ktui.tui.text.sanitise import safe
 async def show_status(source: NamedCluster | None, target: NamedCluster, *, as_json: bool) -> int:
     """Check the flows, print the result and return the exit code."""
     async with AsyncExitStack() as stack:
-        (first, outages), second = await gather_pair(_open_source(stack, source), open_named(stack, target))
+        (first, outages), second = await gather_pair(
+            _open_source(stack, source), open_named(stack, target, needs_configs=False)
+        )
         report = await MirrorCheck().run(first, second)
     report = replace(report, not_checked=(*outages, *report.not_checked))
     if any(flow.failures for flow in report.flows) and (

@@ -71,7 +71,7 @@ def _partition_args(given: dict[str, Any], all_flag: str) -> tuple[str, ...]:
 async def elect(target: ConnectionConfig, named: Sequence[str]) -> int:
     """Elect the preferred leaders of the named partitions, or of all partitions that need it if none is named."""
     requested = parse_partitions(named)
-    async with open_cluster(target, for_change=True) as cluster:
+    async with open_cluster(target, for_change=True, needs_configs=False) as cluster:
         snapshot = require_topics(await cluster.snapshot())
         chosen = (
             _expand_topics(requested, dict(selected_partitions(snapshot, tuple(requested))))

@@ -21,7 +21,7 @@ async def export_definitions(
     """Print the selected topics, or all except Kafka's own, and return the exit code."""
     unchecked = Unchecked()
     async with AsyncExitStack() as stack:
-        side = await open_side(stack, "the cluster", target)
+        side = await open_side(stack, "the cluster", target, needs_configs=True)
         selected, errors = select_topics(side.snapshot, patterns)
         topics = [
             topic

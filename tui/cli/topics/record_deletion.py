@@ -59,7 +59,7 @@ async def delete_listed_records(
     """Plan and confirm every deletion before applying the first, and return the exit code."""
     if not target.is_dry_run:
         check_confirmed_names([change.topic for change in changes], confirmed, "topics")
-    async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
+    async with open_cluster(target, for_change=True, needs_configs=False, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         plans = await _plan_deletions(cluster.operator, changes)
         if target.is_dry_run:

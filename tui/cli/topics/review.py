@@ -47,7 +47,7 @@ async def review_topics(
 
     try:
         show_progress("reading the cluster metadata")
-        async with open_cluster(target, with_timeline=False) as cluster:
+        async with open_cluster(target, needs_configs=True, with_timeline=False) as cluster:
             snapshot = require_topics(await cluster.snapshot())
             _, unmatched = select_topics(snapshot, patterns)
             reviewer = TopicReviewer(

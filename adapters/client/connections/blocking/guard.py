@@ -208,6 +208,7 @@ class _Admission:
         self._read_registrations = guard.read_registrations
         self._loop = asyncio.get_running_loop()
         self._api = ApiKey(request.api_key).title
+        self._reads_configs = request.api_key == ApiKey.DESCRIBE_CONFIGS
         self._not_sent = f"{self._api} not sent"
         self._topic = topic_created_by(request)
 
@@ -248,7 +249,7 @@ class _Admission:
             self._deadline += (
                 self._loop.time() - started
             )  # Waiting for a firewall must not time the request out.
-        if not policy.allows():
+        if not (policy.allows_config_read() if self._reads_configs else policy.allows()):
             raise policy.denial(self._api)
 
     def _blockers(self, view: BrokerView) -> tuple[int | None, ...]:
@@ -394,6 +395,11 @@ def format_brokers(brokers: Iterable[int | None]) -> str:
 def unanswered_brokers(cluster_id: str | None) -> list[int | None]:
     """Return the brokers from which requests are being withheld. None stands for an unknown broker."""
     return [slot.broker for slot in ClusterSlots(cluster_id).stuck()]
+
+
+def has_unanswered_request(cluster_id: str | None) -> bool:
+    """Return whether any broker owes a response to a process with this state directory, even one that is not due."""
+    return bool(ClusterSlots(cluster_id).occupied())
 
 
 def allow_retry(cluster_id: str | None) -> str:

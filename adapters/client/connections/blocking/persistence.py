@@ -11,7 +11,7 @@ from ktui.adapters.common.state_directory import (
 )
 
 MARKER: Final = "first-run"
-_MIN_AGE_S: Final = 600.0
+MIN_AGE_S: Final = 600.0
 """Longer than a scheduled job that runs several commands in one new container."""
 
 
@@ -22,6 +22,6 @@ def has_persistent_state() -> bool:
         if not marker.exists():
             make_private_directory(marker.parent)
             marker.touch(0o600)
-        return time.time() - marker.stat().st_mtime >= _MIN_AGE_S
+        return time.time() - marker.stat().st_mtime >= MIN_AGE_S
     except OSError:
         return False

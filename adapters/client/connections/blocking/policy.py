@@ -2,17 +2,20 @@
 
 The slots limit one user, but a broker pays for all of them. What a whole team runs at once, consoles and `status`,
 therefore sends nothing unless a rule here allows it. While there is evidence of an outage, nobody sends anything.
+A job in a new container has no such evidence, so it skips the reads that it can do without unless ZooKeeper responds.
 """
 
 from __future__ import annotations
 
+import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from enum import Enum, auto
+from math import inf
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.blocking.persistence import has_persistent_state
+from ktui.adapters.client.connections.blocking.persistence import MIN_AGE_S, has_persistent_state
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.common.errors import FailureKind, RequestWithheldError
 from ktui.adapters.common.suggestions import suggest
@@ -101,6 +104,18 @@ class BlockingPolicy:
         """Brings `outage` up to date, without using the lane on which the caller is about to send."""
         self.pass_allowed_in: tuple[Reach, ...] = ()
         """The situations in which a console's current pass over the topic configs may use a broker."""
+        self.needs_configs = False
+        """Whether the command is useless without topic configs, because the user has asked for them or for a change."""
+        self.is_ensemble_silent: Callable[[], bool] = lambda: False
+        """Whether a discovered ensemble does not respond. A firewall and an outage look alike."""
+        self.trial_until = -inf
+        """The end of an attempt of `status` to read from a broker, although ZooKeeper has always refused ktui."""
+        self._started_at = time.monotonic()
+
+    @property
+    def are_configs_optional(self) -> bool:
+        """Whether this is a command or monitor that can do its job without topic configs."""
+        return self.role in (Role.COMMAND, Role.WATCH) and not (self.needs_configs or self.is_overridden)
 
     @property
     def is_exempt(self) -> bool:
@@ -123,11 +138,23 @@ class BlockingPolicy:
             return reach is not Reach.READABLE
         if self.role is Role.STATUS:
             # A new container does not know of the threads that its predecessors have left blocked.
-            return reach is Reach.OUT_OF_REACH and has_persistent_state()
+            is_trial = time.monotonic() < self.trial_until
+            return (reach is Reach.OUT_OF_REACH or is_trial) and has_persistent_state()
         if PURPOSE.get() is Purpose.REFRESHED and reach is Reach.READABLE:
             return True
         is_requested = PURPOSE.get() is Purpose.REQUESTED and reach in (Reach.READABLE, Reach.OUT_OF_REACH)
         return is_requested or reach in self.pass_allowed_in
+
+    def allows_config_read(self) -> bool:
+        """Return whether the current task may ask a broker for topic configs."""
+        return self.allows() and not self._skips_configs()
+
+    def _skips_configs(self) -> bool:
+        """Return whether an optional read could add to blocked threads that this process knows nothing of."""
+        if not (self.are_configs_optional and self.is_ensemble_silent()):
+            return False
+        # A monitor may run for months on a read-only file system.
+        return not has_persistent_state() and time.monotonic() - self._started_at < MIN_AGE_S
 
     def denial(self, api: str) -> DeniedByPolicyError:
         """Return the error that says why a request was not sent, and how to send it."""
@@ -139,6 +166,12 @@ class BlockingPolicy:
         if self.role is not Role.CONSOLE or self.is_exempt:
             if outage is not None:
                 return self._explain_outage(outage)
+            if self._skips_configs():
+                return (
+                    "ZooKeeper does not respond, and if it is down, the request blocks a broker thread. ktui "
+                    "takes that risk only if its state directory is at least ten minutes old. Keep that "
+                    f"directory between runs, or use {OVERRIDE} if ZooKeeper is up"
+                )
             if reach is Reach.DOUBTFUL:
                 return (
                     f"ZooKeeper seems down, and the request would block a broker thread. {how_to_end_wait()}"

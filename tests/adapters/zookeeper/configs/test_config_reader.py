@@ -9,6 +9,7 @@ from unittest.mock import Mock
 import pytest
 
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking.persistence import has_persistent_state
 from ktui.adapters.client.connections.blocking.policy import (
     DeniedByPolicyError,
     Purpose,
@@ -35,6 +36,7 @@ from tests.adapters.zookeeper.configs.lab import (
 )
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.team import age_files
 
 
 @pytest.mark.parametrize("role", Role)
@@ -53,12 +55,16 @@ async def test_every_process_follows_the_znodes_and_defaults_without_credentials
 
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["refused", "hung", "no quorum"])
-async def test_new_consoles_and_status_ask_no_broker_while_zookeeper_seems_down(lab, fault, monkeypatch):
+async def test_new_consoles_and_status_ask_no_broker_while_zookeeper_seems_down(
+    lab, fault, monkeypatch, tmp_path
+):
     inject(fault, lab, monkeypatch)
+    has_persistent_state()
 
-    assert [await lab.run(Role.CONSOLE), await lab.run(Role.STATUS)] == [WITHHELD, WITHHELD]
+    assert [await lab.run(role) for role in (Role.CONSOLE, Role.STATUS, Role.WATCH)] == [WITHHELD] * 3
     assert lab.blocking_requests == 0
     assert await lab.run(Role.STATUS, configs_from_brokers=True) == FROM_BROKER
+    age_files(tmp_path, hours=1)
     assert await lab.run(Role.WATCH) == (WITHHELD if fault == "no quorum" else FROM_BROKER)
 
 
@@ -257,7 +263,9 @@ async def test_backlog_of_notifications_is_listed_once_until_it_changes(lab):
         assert await changed_topics(link) == {"600"}
 
 
-async def test_response_at_the_end_of_an_outage_is_not_taken_for_a_firewall(lab, monkeypatch):
+async def test_response_at_the_end_of_an_outage_is_not_taken_for_a_firewall(lab, monkeypatch, tmp_path):
+    has_persistent_state()
+    age_files(tmp_path, hours=1)
     async with lab.process(Role.WATCH) as lookup:
         with monkeypatch.context() as outage:
             inject("refused", lab, outage)

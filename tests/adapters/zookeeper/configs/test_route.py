@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
+import time
 from unittest.mock import Mock
 
 import pytest
@@ -16,6 +17,7 @@ from ktui.adapters.client.connections.blocking.policy import (
     Role,
     sending_as,
 )
+from ktui.adapters.client.connections.blocking.slots import ClusterSlots, UnansweredRequest
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.zookeeper.configs import access, reader, route
 from ktui.adapters.zookeeper.configs.stored import StoredDocument
@@ -56,7 +58,7 @@ def status(lab, tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("history", "fault"),
-    [("none", "refused"), ("readable", "refused"), ("readable", "firewall"), ("0.5.0", "firewall")],
+    [("readable", "refused"), ("readable", "firewall"), ("0.5.0", "firewall")],
 )
 async def test_retry_ends_the_wait_but_time_does_not(lab, status, history, fault, monkeypatch):
     if history == "readable":
@@ -71,7 +73,35 @@ async def test_retry_ends_the_wait_but_time_does_not(lab, status, history, fault
     assert [await status(), await status()] == [FROM_BROKER] * 2
 
 
-@pytest.mark.slow
+async def test_port_that_has_always_refused_is_tried_after_twelve_hours(lab, status, monkeypatch):
+    inject("refused", lab, monkeypatch)
+    assert [await status(hours) for hours in (0, 11, 2, 0)] == [WITHHELD, WITHHELD, FROM_BROKER, FROM_BROKER]
+
+
+async def test_retry_ends_the_wait_for_a_port_that_has_always_refused(lab, status, monkeypatch):
+    inject("refused", lab, monkeypatch)
+    assert await status() == WITHHELD
+    assert "no longer assumes" in await lab.doctor(retry=True)
+    assert await status() == FROM_BROKER
+
+
+async def test_trial_that_proves_nothing_restarts_the_wait(lab, status, monkeypatch):
+    inject("refused", lab, monkeypatch)
+    lab.topic_configs = {}
+    assert [await status(hours) for hours in (0, 13, 11, 2)] == [WITHHELD, "denied", WITHHELD, "denied"]
+
+
+async def test_no_broker_is_tried_while_another_has_an_unanswered_request(lab, status, monkeypatch):
+    inject("refused", lab, monkeypatch)
+    await status()
+    slot = ClusterSlots(CLUSTER_ID).for_broker(2)
+    assert slot.lock.try_acquire()
+    slot.write(UnansweredRequest(time.time(), time.time()))
+    slot.lock.release()
+    assert [await status(13), await status(13)] == [WITHHELD] * 2
+    assert lab.blocking_requests == 0
+
+
 @pytest.mark.parametrize("fault", ["hung", "no quorum"])
 async def test_evident_outage_never_expires(lab, status, fault, monkeypatch):
     inject(fault, lab, monkeypatch)

@@ -8,11 +8,13 @@ import pytest
 
 from ktui.adapters.cluster.model import (
     CLUSTER_MISMATCH,
+    MIN_ISR,
     NEVER_REACHED,
     NO_BROKER,
     VERSIONS,
     BrokerState,
     ClusterSnapshot,
+    Mode,
     ReadFailure,
 )
 from ktui.adapters.common.errors import FailureKind
@@ -125,3 +127,13 @@ def test_status_exits_2_if_a_broker_with_replicas_has_stopped_responding(
     )
     snapshot = replace(kraft([topic("orders")], brokers=brokers), faults=faults)
     assert report_for(snapshot, ignore).code(is_strict=False) == code
+
+
+@pytest.mark.parametrize(
+    ("kind", "code"),
+    [(FailureKind.WITHHELD, 2), (FailureKind.ZOOKEEPER_SUSPECTED, 2), (FailureKind.DENIED, 0)],
+)
+def test_strict_status_fails_while_zookeeper_keeps_min_isr_unknown(kind: FailureKind, code: int) -> None:
+    fault = ReadFailure(MIN_ISR, "topics", "not read", NOW, kind=kind)
+    check = report_for(replace(kraft([topic("orders")]), mode=Mode.ZOOKEEPER, faults=(fault,)))
+    assert (check.code(is_strict=False), check.code(is_strict=True)) == (0, code)
