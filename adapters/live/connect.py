@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from ktui.adapters.live.state_publisher import StatePublisher
     from ktui.adapters.metadata_log.source import MetadataLogSource
     from ktui.adapters.transactions.poller import TransactionPoller
+    from ktui.adapters.zookeeper.connection.protocol import ZkSession
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
@@ -101,6 +102,15 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
             verify_cluster=self._verify_addresses,
             can_read_zookeeper=self._can_read_zookeeper,
         )
+
+    async def zookeeper_session(self) -> ZkSession:
+        """Return a session with the given or discovered ensemble. Raises AdapterError if there is none."""
+        if self.zookeeper is not None:
+            await self.zookeeper.registrations()
+            assert self.zookeeper.session is not None
+            return self.zookeeper.session
+        assert self.poll.config_source is not None
+        return await self.poll.config_source.require_session()
 
     async def _can_read_zookeeper(self) -> bool:
         source = self.poll.config_source

@@ -37,7 +37,10 @@ from ktui.adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_reques
 from ktui.adapters.upgrades.rules import TOPIC_KEYS
 
 if TYPE_CHECKING:
-    from ktui.adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.zookeeper.connection.protocol import ZkSession
+
+type OpenSession = Callable[[], Awaitable[ZkSession]]
+"""A function that returns a session with the cluster's ZooKeeper, or raises AdapterError."""
 
 _TOPICS_PER_REQUEST: Final = 1_000
 _FUTURE_LIMIT_MS: Final = 3_600_000
@@ -53,7 +56,7 @@ class UpgradeCheck:
         config: ConnectionConfig,
         pool: BrokerPool,
         controller_pool: BrokerPool,
-        zookeeper: ZooKeeperSource | None,
+        open_zookeeper: OpenSession,
         progress: Callable[[str], None] = lambda _: None,
     ) -> None:
         self._config: Final = config
@@ -62,7 +65,7 @@ class UpgradeCheck:
         self._controller_client: Final = KafkaClient(
             controller_pool, timeout_s=config.timeout_s, is_urgent=True
         )
-        self._zookeeper: Final = zookeeper
+        self._open_zookeeper: Final = open_zookeeper
         self._progress: Final = progress
 
     async def read_nodes(self) -> UpgradeFacts:
@@ -77,9 +80,7 @@ class UpgradeCheck:
     ) -> UpgradeReport:
         """Check the cluster for the target release. Raises AdapterError if no broker responds."""
         self._progress("reading the brokers and controllers")
-        facts = replace(
-            await self.read_nodes(), snapshot=snapshot, reads_zookeeper=self._zookeeper is not None
-        )
+        facts = replace(await self.read_nodes(), snapshot=snapshot)
         if facts.is_migration_unconfirmed and Evidence.QUORUM not in facts.gaps:
             facts = replace(facts, is_migration_running=await self._is_migration_running(facts))
         needed = {evidence for rule, _ in applicable_rules(facts, target) for evidence in rule.needs}
@@ -116,16 +117,26 @@ class UpgradeCheck:
         return None if result.code else False
 
     async def _read_zookeeper(self, facts: UpgradeFacts) -> UpgradeFacts:
-        if self._zookeeper is None:
+        from ktui.adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
+
+        if len(facts.zookeeper_brokers) < len(
+            facts.brokers
+        ):  # A KRaft broker proves that the copy is complete.
             return facts
         try:
             async with asyncio.timeout(self._config.timeout_s):
-                znode = await self._zookeeper.migration_znode()
-                is_claimed = await self._zookeeper.is_claimed_by_kraft()
+                session = await self._open_zookeeper()
+                migration = await session.get(MIGRATION)
+                controller = await session.get(CONTROLLER)
+                deletions = frozenset(await session.children(DELETE_TOPICS) or ())
         except TimeoutError:
             return _with_gap(facts, Evidence.ZOOKEEPER, "the request timed out")
-        facts = replace(facts, migration_znode=znode, is_claimed_by_kraft=is_claimed)
-        if not is_claimed or facts.zookeeper_brokers != facts.brokers or Evidence.QUORUM in facts.gaps:
+        znode = None if migration is None else migration.data
+        is_claimed = controller is not None and parse_controller(controller.data).is_kraft
+        facts = replace(
+            facts, migration_znode=znode, is_claimed_by_kraft=is_claimed, pending_deletions=deletions
+        )
+        if not is_claimed or Evidence.QUORUM in facts.gaps:
             return facts
         try:
             response = await self._node_reader().describe_quorum_directly(facts.brokers)

@@ -323,11 +323,6 @@ def settings_missing_on_controllers(facts: UpgradeFacts, _: Release) -> Iterator
                 yield _node_match(broker, f"sets {key}={value}, but a controller's default is {default}")
 
 
-def zookeeper_not_read(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
-    if not facts.reads_zookeeper:
-        yield Match("ktui is not connected to ZooKeeper")
-
-
 def topics_without_id(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
     """Yield the topics that have no ID. Before the brokers use a protocol with topic IDs, none has one."""
     if all(protocol_level(broker.value(_PROTOCOL) or "") for broker in facts.zookeeper_brokers):
@@ -337,8 +332,8 @@ def topics_without_id(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
 
 
 def pending_deletions(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
-    for topic in facts.snapshot.topics.deleting:
-        yield Match(f"topic {topic.name} is pending deletion", {"topic": topic.name})
+    for name in sorted(facts.pending_deletions.union(topic.name for topic in facts.snapshot.topics.deleting)):
+        yield Match(f"topic {name} is pending deletion", {"topic": name})
 
 
 # The upgrade

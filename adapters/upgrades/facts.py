@@ -107,7 +107,7 @@ class UpgradeFacts:
     future_timestamps: Mapping[str, int] = field(default_factory=dict)
     """The number of partitions with records over an hour in the future, by topic."""
     failed_log_dirs: Mapping[int, tuple[str, ...]] = field(default_factory=dict)
-    reads_zookeeper: bool = False
+    pending_deletions: frozenset[str] = frozenset()
     migration_znode: bytes | None = None
     is_claimed_by_kraft: bool | None = None
     """Whether a KRaft controller held `/controller` after `migration_znode` was read."""

@@ -11,6 +11,19 @@ from ktui.adapters.upgrades.facts import UpgradeFacts
 from ktui.adapters.zookeeper.decode import MIGRATION, parse_integer, parse_json_object, parse_migration_node
 
 
+def records_copy(facts: UpgradeFacts) -> bool:
+    """Return whether `/migration` holds the offset of a finished copy, which may be that of an earlier migration."""
+    if (migration := facts.snapshot.migration) is not None and migration.copied_offset is not None:
+        return True
+    try:
+        return (
+            facts.migration_znode is not None
+            and parse_migration_node(facts.migration_znode).metadata_offset >= 0
+        )
+    except ProtocolError:
+        return False
+
+
 def znode_fault(facts: UpgradeFacts) -> str | None:
     """Describe what is wrong with `/migration`, or return None if nothing is known to be."""
     data = facts.migration_znode

@@ -27,7 +27,10 @@ _GAPS: Final[Mapping[Evidence, tuple[str, str]]] = {
     Evidence.TOPIC_CONFIGS: ("cannot read all topic configs", "This needs DescribeConfigs on every topic."),
     Evidence.LOG_DIRS: ("cannot list the log directories", "This needs Describe on Cluster."),
     Evidence.TIMESTAMPS: ("cannot read all timestamps", "This needs a leader for every partition."),
-    Evidence.ZOOKEEPER: ("cannot read ZooKeeper", "Check the ZooKeeper address and credentials."),
+    Evidence.ZOOKEEPER: (
+        "cannot read ZooKeeper",
+        "Pass a reachable address with -z HOST:PORT, and any credentials with --zk-config.",
+    ),
     Evidence.REQUEST_METRICS: ("cannot read the request metrics", "Check the metrics URLs in the profile."),
 }
 """The description and the fix of each kind of missing evidence."""

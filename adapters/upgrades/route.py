@@ -10,7 +10,7 @@ from ktui.adapters.client.requests.api_versions import METADATA_VERSION
 from ktui.adapters.common.suggestions import SuggestedCommand
 from ktui.adapters.upgrades.facts import UpgradeFacts
 from ktui.adapters.upgrades.levels import BRIDGE, LEVELS, FeatureUpdate, Release, pending_updates
-from ktui.adapters.upgrades.migration_znode import znode_fault
+from ktui.adapters.upgrades.migration_znode import records_copy, znode_fault
 
 
 class Step(StrEnum):
@@ -73,9 +73,9 @@ def has_migration_started(facts: UpgradeFacts) -> bool:
 
 def is_metadata_copied(facts: UpgradeFacts) -> bool:
     """Return whether the copy is known to be complete. No broker can start in KRaft mode before that."""
-    migration = facts.snapshot.migration
-    has_offset = migration is not None and migration.copied_offset is not None
-    return (has_offset and znode_fault(facts) is None) or len(facts.zookeeper_brokers) < len(facts.brokers)
+    return (records_copy(facts) and znode_fault(facts) is None) or len(facts.zookeeper_brokers) < len(
+        facts.brokers
+    )
 
 
 def _migration_steps(facts: UpgradeFacts) -> Iterator[Step]:

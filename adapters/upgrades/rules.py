@@ -125,7 +125,8 @@ RULES: Final = (
          find.settings_missing_on_controllers, needs=_BROKERS,
          effect="In KRaft, the controller's value applies when topics are created or deleted and leaders are elected.",
          fix="Copy the setting to every controller's file.", source="ControllerServer, ControllerApis; tested"),
-    Rule("pending-deletion", _WARNING, _BEFORE_COPY, find.pending_deletions, needs=(Evidence.TOPICS,),
+    Rule("pending-deletion", _WARNING, _BEFORE_COPY, find.pending_deletions,
+         needs=(Evidence.TOPICS, Evidence.ZOOKEEPER),
          effect="The topic is not copied to KRaft, and its files may stay on the brokers.",
          fix="Wait until the deletion has finished.", source="ZkTopicMigrationClient"),
     Rule("dynamic-password", _WARNING, _BEFORE_COPY,
@@ -150,9 +151,6 @@ RULES: Final = (
          effect="A quorum that first starts without the migration enabled must be wiped.",
          fix="Use unused node IDs, this cluster's ID, the brokers' inter.broker.listener.name and zookeeper.connect, "
              "and zookeeper.metadata.migration.enable=true.", source=_MIGRATION_GUIDE),
-    Rule("zookeeper-state", _MANUAL, _BEFORE_COPY, find.zookeeper_not_read,
-         effect="It cannot see a leftover /migration znode, pending deletions, or whether the metadata is copied.",
-         fix="Run the check with -z HOST:PORT.", source=_MIGRATION_GUIDE),
 
     # Every restart and finalization
     Rule("broker-down", _BLOCKER, (Step.MIGRATE_BROKERS, *_IN_KRAFT), find.down_brokers_after_copy,

@@ -27,7 +27,7 @@ from ktui.adapters.zookeeper.connection.server_status import NO_QUORUM, ServerSt
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.srvr import SrvrQuery
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui.adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
+from ktui.adapters.zookeeper.decode import DELETE_TOPICS
 from ktui.adapters.zookeeper.ensemble_health import count_voters
 from ktui.adapters.zookeeper.feature_branch import FeatureBranch
 from ktui.adapters.zookeeper.members_follower import FULL_READ_INTERVAL_S, MembersFollower
@@ -255,20 +255,6 @@ class ZooKeeperSource:
         if self._has_read and (reason := self._connection_failure_reason(self.session)) is not None:
             raise NoResponseError(reason)
         return await read_registrations(self.session)
-
-    async def migration_znode(self) -> bytes | None:
-        """Return the data of `/migration`, or None if it does not exist. Raises AdapterError if it is unreadable."""
-        await self.registrations()
-        assert self.session is not None
-        node = await self.session.get(MIGRATION)
-        return None if node is None else node.data
-
-    async def is_claimed_by_kraft(self) -> bool:
-        """Read whether a KRaft controller holds `/controller`. Raises AdapterError if it is unreadable."""
-        await self.registrations()
-        assert self.session is not None
-        node = await self.session.get(CONTROLLER)
-        return node is not None and parse_controller(node.data).is_kraft
 
     async def pending_deletions(self) -> Collection[str] | None:
         """Return the topics that are marked for deletion, or None if they cannot be read."""

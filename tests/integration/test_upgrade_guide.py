@@ -20,6 +20,7 @@ import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 from kazoo.client import KazooClient
 
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.launch import Runtime, java_command
@@ -121,7 +122,8 @@ def check_behind_a_firewall(cluster: Upgrading) -> tuple[bool | None, list[str]]
 
     async def check() -> tuple[bool | None, list[str]]:
         async with open_cluster(target(cluster.sandbox.bootstrap_servers), with_timeline=False) as live:
-            report = await UpgradeCheck(live.target, live.pool, live.controllers, None).run(
+            refused = AsyncMock(side_effect=NoResponseError("connection refused"))
+            report = await UpgradeCheck(live.target, live.pool, live.controllers, refused).run(
                 await live.snapshot(), BRIDGE, " ".join
             )
         return report.is_ready, [*report.steps]

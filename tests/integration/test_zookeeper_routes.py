@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
 import pytest
 from confluent_kafka import KafkaError, Producer
+from kazoo.client import KazooClient
 
 from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
 from tests.integration.secured_zookeeper import Server
@@ -70,7 +73,7 @@ class Site:
         status = self.run(home / "cron", "status", "--strict", "--json", **python)
         document = json.loads(status.stdout)
         (described,) = json.loads(
-            self.run(home / topic, "topic", "describe", topic, "--json", **python).stdout
+            self.run(home / "cron", "topic", "describe", topic, "--json", **python).stdout
         )["topics"]
         return {
             "status": (status.returncode, document["complete"], document["not_known"]),
@@ -125,9 +128,10 @@ def test_every_route_reaches_the_verdicts_of_a_release_that_always_asked_a_broke
         site.choose(route)
         first = site.run(tmp_path / route / "cron", "status", "--strict", "--json")
         is_complete = "readable" in route or not site.is_strict
-        assert (first.returncode, json.loads(first.stdout)["complete"]) == (0, is_complete), route
-        if route.endswith("refused"):
-            assert site.run(tmp_path / route / "cron", "doctor", "--retry-zookeeper").returncode == 0
+        assert (first.returncode, json.loads(first.stdout)["complete"]) == (
+            0 if is_complete else 2,
+            is_complete,
+        ), route
         age_files(tmp_path / route, hours=24)
 
     for topic, blocked in (("healthy", 0), ("short", 1)):
@@ -145,9 +149,11 @@ def test_every_route_reaches_the_verdicts_of_a_release_that_always_asked_a_broke
         samples |= {f'ktui_not_known{{what="{what}"}}': None for what in ("ZooKeeper", "min.insync.replicas")}
         for route in ROUTES:
             site.choose(route)
+            home = tmp_path / route / f"watch-{topic}"
+            shutil.copytree(tmp_path / route / "cron", home / "state")  # A new one would skip the reads.
             with ThreadPoolExecutor() as threads:
                 found = threads.submit(site.verdicts, tmp_path / route, topic)
-                with WatchProcess(tmp_path / route / f"watch-{topic}", *site.options) as watch:
+                with WatchProcess(home, *site.options) as watch:
                     watch.wait_for(samples)
             assert found.result() == expected, route
 
@@ -193,3 +199,20 @@ def test_status_doctor_and_watch_report_an_ensemble_that_is_gone(site, tmp_path)
         assert site.run(state, "status").returncode == 0
         assert "was reachable" in site.run(state, "doctor").stdout
         wait_until(lambda: "ZooKeeper seems down" in watch.printed, SERVER_PATIENCE_S, "the alert fires")
+
+
+@pytest.mark.parametrize("site", ["3.9.2"], indirect=True)
+def test_upgrade_check_reads_the_discovered_ensemble_or_exits_2(site, tmp_path):
+    def check(route):
+        site.choose(route)
+        ran = site.run(tmp_path / route, "upgrade", "check", "--to", "3.9", "--json")
+        return ran.returncode, {finding["id"] for finding in json.loads(ran.stdout)["findings"]}
+
+    assert check("readable")[0] == 0
+    with closing(KazooClient(site.sandbox.zookeeper)) as zookeeper:
+        zookeeper.start()
+        zookeeper.create("/migration", b'{"kraft_metadata_offset": 500, "kraft_metadata_epoch": 1}')
+        zookeeper.stop()
+    for route, code, finding in (("readable", 1, "migration-znode"), ("refused", 2, "zookeeper")):
+        found = check(route)
+        assert (found[0], finding in found[1]) == (code, True), found

@@ -34,7 +34,7 @@ BROKER_2_DOWN = ClusterSnapshot(
 
 def zookeeper(settings: Mapping[str, str | None] | None = None, **others: Any) -> UpgradeFacts:
     source = others.pop("source", ConfigSource.STATIC)
-    return facts(node(1, "3.9", settings, level=None, source=source), **{"reads_zookeeper": True, **others})
+    return facts(node(1, "3.9", settings, level=None, source=source), **others)
 
 
 def kraft(settings: Mapping[str, str | None] | None = None, **others: Any) -> UpgradeFacts:
@@ -67,7 +67,7 @@ BREACHES = {
     ),
     "oversized-config": with_topic_config("leader.replication.throttled.replicas", "0:1," * 9_000),
     "do-not-finalize": facts(MIGRATING),
-    "migration-unconfirmed": facts(node(1), voters=frozenset({101}), reads_zookeeper=True),
+    "migration-unconfirmed": facts(node(1), voters=frozenset({101})),
     "controller-release": facts(
         node(1, "4.4", level=14), node(101, "4.4", level=14), voters=frozenset({101, 102})
     ),
@@ -77,7 +77,6 @@ BREACHES = {
     "dynamic-password": zookeeper({"ssl.key.password": None}, source=ConfigSource.BROKER),
     "authorizer": zookeeper({"authorizer.class.name": "kafka.security.authorizer.AclAuthorizer"}),
     "broker-plugins": zookeeper({"create.topic.policy.class.name": "com.example.Policy"}),
-    "zookeeper-state": zookeeper(reads_zookeeper=False),
     "broker-down": kraft(snapshot=BROKER_2_DOWN),
     "controller-down": kraft(lagging_voters=frozenset({102})),
     "controller-unreachable": kraft(voters=frozenset({101, 102})),
@@ -188,7 +187,7 @@ def test_upgrade_check_proposes_the_next_step_for_each_cluster_state(
         ("empty-list-item", kraft({"ssl.cipher.suites": ""}), "4.4"),
         ("upgrade-unconfirmed", BREACHES["controller-unreachable"], "4.4"),
         ("migration-unconfirmed", BREACHES["upgrade-unconfirmed"], "4.4"),
-        ("migration-unconfirmed", kraft(reads_zookeeper=True), "4.4"),
+        ("migration-unconfirmed", kraft(), "4.4"),
         ("controller-release", BREACHES["controller-unreachable"], "4.4"),
         ("controller-unreachable", facts(node(1, "4.4", level=33), voters=frozenset({101})), "3.9"),
         ("oauth-claims", kraft(JWKS | claims("")), "4.4"),
@@ -275,6 +274,12 @@ def test_migration_znode_from_an_earlier_quorum_is_reported_as_a_leftover(
     )
     assert ("migration-znode" in ids(given)) == is_leftover
     assert report(given).steps[0] == ("copy-metadata" if is_leftover else "migrate-brokers")
+
+
+def test_znodes_alone_show_a_finished_copy_and_a_pending_deletion() -> None:
+    copied = facts(MIGRATING, migration_znode=ZNODE, is_claimed_by_kraft=True)
+    assert report(copied).steps[0] == "migrate-brokers"
+    assert "pending-deletion" in ids(zookeeper(pending_deletions=frozenset({"orders"})))
 
 
 def test_leftover_migration_znode_is_flagged_even_if_all_brokers_have_migration_enabled() -> None:

@@ -200,6 +200,7 @@ def _cluster(directory: Path, naming: Naming) -> SimpleNamespace:
         log_level_timers=None,
         transactions=SimpleNamespace(scan=_returning(named(_TRANSACTIONS, naming))),
         zookeeper=None,
+        zookeeper_session=None,
         controllers=None,
     )
 

@@ -24,7 +24,7 @@ pytestmark = pytest.mark.slow
 CLUSTER = SimpleNamespace(
     pool=None,
     controllers=None,
-    zookeeper=None,
+    zookeeper_session=None,
     target=ConnectionConfig(),
     publisher=SimpleNamespace(snapshot=small),
 )
@@ -96,7 +96,7 @@ async def test_finalize_step_shows_the_new_metadata_version_and_whether_it_can_b
 async def test_upgrade_screen_says_how_many_manual_checks_the_first_step_needs(
     check: Check,
 ) -> None:
-    check.facts = facts(node(1, level=None), reads_zookeeper=True)
+    check.facts = facts(node(1, level=None))
     async with opened("upgrade") as ui:
         assert "Ready for step 1, subject to 1 manual check." in ui.text
 

@@ -28,7 +28,7 @@ def check(target: ConnectionConfig, *, version: str | None, as_json: bool) -> No
     """Check if the cluster is ready to migrate to KRaft or to upgrade.
 
     Shows the steps to the target release, the current step, and each blocker and warning with its fix. Run the
-    check again after every step. It changes nothing. During a migration, add -z so that it can read ZooKeeper.
+    check again after every step. It changes nothing. It reads ZooKeeper at the brokers' zookeeper.connect, or at -z.
 
     Exits 1 if there is a blocker, 2 if a check could not run, and otherwise 0. Manual checks do not affect the exit
     code.

@@ -35,8 +35,10 @@ async def check_upgrade(target: ConnectionConfig, release: Release, *, as_json: 
     try:
         with _progress_line() as progress:
             progress("reading the cluster metadata")
-            async with open_cluster(target, with_timeline=False) as cluster:
-                check = UpgradeCheck(target, cluster.pool, cluster.controllers, cluster.zookeeper, progress)
+            async with open_cluster(target, needs_configs=True, with_timeline=False) as cluster:
+                check = UpgradeCheck(
+                    target, cluster.pool, cluster.controllers, cluster.live.zookeeper_session, progress
+                )
                 report = await check.run(
                     await cluster.snapshot(), release, partial(format_ktui_command, target=target)
                 )
@@ -54,7 +56,8 @@ async def show_features(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print the feature levels of every node that responds, and return the exit code."""
     async with open_cluster(target, with_timeline=False) as cluster:
         await cluster.wait_until_reachable()
-        facts = await UpgradeCheck(target, cluster.pool, cluster.controllers, None).read_nodes()
+        check = UpgradeCheck(target, cluster.pool, cluster.controllers, cluster.live.zookeeper_session)
+        facts = await check.read_nodes()
         # ZooKeeper drops the registration of a broker that is down, so only its replicas reveal it.
         brokers = (await cluster.connected()).brokers
     missing = {each.id for each in brokers if each.state is BrokerState.MISSING} - {

@@ -83,7 +83,7 @@ class UpgradeView(DetailedTableView):
     async def _check(self, cluster: LiveCluster) -> UpgradeReport:
         """Run the check. Runs on the feed's thread."""
         check = UpgradeCheck(
-            cluster.target, cluster.pool, cluster.controllers, cluster.zookeeper, self._set_progress
+            cluster.target, cluster.pool, cluster.controllers, cluster.zookeeper_session, self._set_progress
         )
         format_command = partial(format_ktui_command, target=cluster.target)
         return await check.run(cluster.publisher.snapshot(), self._target, format_command)
