@@ -11,7 +11,8 @@ from dataclasses import field
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.concurrent_reads import best_effort_each
-from ktui.adapters.changes.harms import Harm, HarmKind
+from ktui.adapters.changes.harm_evidence import Unread
+from ktui.adapters.changes.harms import HARMLESS, Findings, Harm, HarmKind, IfUnmeasured, Unmeasured
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.client.leaders import LeaderMap
@@ -35,7 +36,8 @@ _MAJORITY: Final = 0.5
 _NEARLY_ALL: Final = 0.9
 """An earlier mistake can have left a few text keys, and a binary key can be printable by chance."""
 _CONSEQUENCE: Final = "A record or tombstone in the wrong partition leaves the old value in place."
-_NAME_A_PARTITIONER: Final = "Set --partitioner to murmur2 (Java), crc32 (librdkafka) or fnv1a (Sarama)"
+_USUAL_PARTITIONERS: Final = {"murmur2": "Java", "crc32": "librdkafka", "fnv1a": "Sarama"}
+NAME_A_PARTITIONER: Final = "Set --partitioner to murmur2 (Java), crc32 (librdkafka) or fnv1a (Sarama)"
 
 
 @frozen
@@ -64,6 +66,21 @@ class KeyPlacement:
             return self.samples is not None
         return bool(self.moved) and not self.fit.is_certain
 
+    @property
+    def unread(self) -> Unread | None:
+        """Return why the topic's keys are unknown, or None if they were sampled."""
+        return None if self.samples is not None else unread_keys(self.topic.name, is_denied=self.is_denied)
+
+    @property
+    def is_in_doubt(self) -> bool:
+        """Return whether `partitioner` may put a key in another partition than the topic's producers did."""
+        return self.samples is None or self.is_unexplained or bool(self.moved)
+
+    @property
+    def checks_values(self) -> bool:
+        """Return whether `check` can object to a record other than a tombstone."""
+        return bool(self.is_compacted) and self.samples is not None
+
     def require_fit(self) -> None:
         """Raise ConfigError if no partitioner was detected."""
         if self.fit is not None:
@@ -74,7 +91,7 @@ class KeyPlacement:
             else "no known partitioner matches all of its newest keys"
         )
         raise ConfigError(
-            f"Cannot infer the partitioner of {self.topic.name}: {reason}. {_NAME_A_PARTITIONER}, or use --partition."
+            f"Cannot infer the partitioner of {self.topic.name}: {reason}. {NAME_A_PARTITIONER}, or use --partition."
         )
 
     def warnings(self) -> Iterator[str]:
@@ -96,15 +113,32 @@ class KeyPlacement:
             sampled = counted(len(self.samples), "sampled key")
             yield f"{name} has too few keys to be sure of its partitioner ({sampled}). Assuming {self.partitioner}."
 
-    def harm(self, record: NewRecord) -> Harm | None:
-        """Return the harm if the record should replace or delete its key, but may miss the key's partition."""
-        if record.key is None or not (self.is_compacted or record.value is None):
-            return None
+    def check(self, record: NewRecord) -> Findings:
+        """Check that a record which should replace or delete its key reaches the key's partition."""
+        if record.key is None or not (self.checks_values or record.value is None):
+            return HARMLESS
+        prefix = line_prefix(record.number)
+        if (unread := self.unread) is not None:
+            message = (
+                f"{prefix}The partitioner of {self.topic.name} is unknown, and a tombstone in the wrong "
+                "partition deletes nothing."
+            )
+            possible = Harm(HarmKind.MISPLACE_KEYS, message, self.topic.name)
+            return (Unmeasured(possible, unread, IfUnmeasured.CONFIRM),)
         if not self.is_unexplained and record.key not in self.moved:
-            return None
+            return HARMLESS
         found = (self.samples or {}).get(record.key)
         evidence = "" if found is None else f"This key is in partition {found}. "
-        return self.misplacement(f"{line_prefix(record.number)}{evidence}")
+        return (self.misplacement(f"{prefix}{evidence}"),)
+
+    def usual_partitions(self, key: bytes) -> str:
+        """Return a sentence with the key's partition under each of the usual partitioners."""
+        count = len(self.topic.partitions)
+        choices = (
+            f"{partition_for_key(name, key, count)} with {name} ({client})"
+            for name, client in _USUAL_PARTITIONERS.items()
+        )
+        return f"The key's partition is {', '.join(choices)}."
 
     def misplacement(self, prefix: str = "") -> Harm:
         """Return the harm of writing a key that `partitioner` may not put where the topic has it."""
@@ -142,6 +176,12 @@ class KeyPlacement:
         )
 
 
+def unread_keys(topic: str, *, is_denied: bool) -> Unread:
+    """Return the reason why a topic's keys could not be sampled."""
+    cause = None if is_denied else "a partition leader did not return them"
+    return Unread(f"the keys of {topic}", f"Read on topic {topic}", cause)
+
+
 async def sample_key_placement(
     admin: BrokerAdmin, topic: TopicDescription, *, is_compacted: bool | None, within_s: float
 ) -> KeyPlacement:
@@ -167,7 +207,8 @@ async def sample_key_placement(
     requests = list(_by_leader(topic.name, longest, leaders))
     blocks = await best_effort_each(read, requests, within_s=within_s)
     records = [record for block in blocks if block is not UNKNOWN for record in block]
-    if not records and (UNKNOWN in blocks or len(spans) < len(topic.partitions)):
+    is_partial = UNKNOWN in blocks or len(spans) < len(topic.partitions)
+    if is_partial and not any(record.key for record in records):
         return KeyPlacement(topic, is_compacted, is_denied=bool(denials))
     placement = _infer_placement(topic, records, is_compacted=is_compacted)
     if placement.fit is None or placement.fit.is_certain:

@@ -7,6 +7,7 @@ from collections.abc import AsyncIterable, Awaitable, Callable, Iterator, Mappin
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import repeat
 from pathlib import Path
 from typing import Final
 
@@ -19,9 +20,18 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
-from ktui.adapters.changes.harms import AskAboutHarms, Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.harm_evidence import Unread
+from ktui.adapters.changes.harms import (
+    AskAboutHarms,
+    Findings,
+    Harm,
+    HarmCheck,
+    harms_to_confirm,
+    unmeasured_warnings,
+)
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.key_placement import AUTO, KeyPlacement, sample_key_placement
+from ktui.adapters.changes.kept_timestamps import check_expiry, replaces_timestamps
+from ktui.adapters.changes.key_placement import AUTO, NAME_A_PARTITIONER, KeyPlacement, sample_key_placement
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import (
     BEST_EFFORT_TIMEOUT_S,
@@ -31,6 +41,7 @@ from ktui.adapters.changes.optional_reads import (
 )
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.target_configs import known_configs, read_target_configs
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
@@ -194,8 +205,8 @@ class Produce(Change):
     """Whether records are known to be partitioned by key. Otherwise detection waits for the first such record."""
     warn: Callable[[int, str], None] = field(compare=False, default=lambda number, warning: None)
     """Receives a line number and a warning, before that record is written."""
-    configs: Mapping[str, str] = field(compare=False, default_factory=dict)
-    """The topic's configs when the plan was made. Empty if they could not be read."""
+    configs: Mapping[str, str] | Unread = field(compare=False, default_factory=dict)
+    """The topic's configs when the plan was made."""
     placement: KeyPlacement | None = field(compare=False, default=None)
     """The partitions of the topic's keys, if planning sampled them."""
     ignores_tiered_storage: bool = False
@@ -258,7 +269,7 @@ class ProduceOperation(Operation[Produce]):
 
     async def plan(self, context: PlanContext, change: Produce) -> PlanDraft:
         topic, configs = await asyncio.gather(
-            _require_topic(context.admin, change), _read_configs(context.admin, change.topic)
+            _require_topic(context.admin, change), read_target_configs(context.admin, change.topic)
         )
         change = replace(change, seen=topic, configs=configs, state_directory=context.state_directory)
         placement = None
@@ -316,7 +327,7 @@ class ProduceOperation(Operation[Produce]):
             try:
                 await writer.start()
                 context.report_sent(plan)
-                limit = record_size_limit(change.topic, writer.largest_batch, change.largest_record)
+                limit = _size_limit(change, writer)
                 change.tally.limit = limit
                 await _write_records(context, change, writer, limit)
             except asyncio.CancelledError:
@@ -357,44 +368,49 @@ def starting_writer(admin: BrokerAdmin, plan: ChangePlan) -> Iterator[ChangePlan
         yield replace(plan, change=replace(change, writer=started))
 
 
+def _size_limit(change: Produce, writer: BufferedWriter) -> SizeLimit:
+    is_transient = isinstance(change.configs, Unread) and change.configs.cause is not None
+    return record_size_limit(
+        change.topic, writer.largest_batch, change.largest_record, is_transient=is_transient
+    )
+
+
 async def _create_writer(admin: BrokerAdmin, change: Produce) -> BufferedWriter:
     assert change.seen is not None
     limits = {
         name: int(text)
         for name in ("max.message.bytes", "segment.bytes")
-        if (text := change.configs.get(name, "")).isdecimal()
+        if (text := known_configs(change.configs).get(name, "")).isdecimal()
     }
     topic = replace(change.seen, max_message_bytes=limits.get("max.message.bytes"))
     return await admin.writer(topic, limits.get("segment.bytes"))
 
 
-async def _read_configs(admin: BrokerAdmin, topic: str) -> dict[str, str]:
-    """Return the topic's effective configs, or none if they cannot be read."""
-    configs = await best_effort(admin.client.topic_configs(topic))
-    return {} if configs is UNKNOWN else {name: config.value or "" for name, config in configs.items()}
-
-
 async def _detect_partitioner(admin: BrokerAdmin, change: Produce, timeout_s: float) -> KeyPlacement:
     """Sample the topic's keys. Raises ConfigError if `--partitioner auto` finds no partitioner."""
     assert change.seen is not None
-    is_compacted = topic_settings(change.configs).is_compacted
+    is_compacted = topic_settings(known_configs(change.configs)).is_compacted
     placement = await sample_key_placement(admin, change.seen, is_compacted=is_compacted, within_s=timeout_s)
     if change.partitioner == AUTO:
         placement.require_fit()
     return placement
 
 
-def _with_placement_advice(harm: Harm) -> Harm:
+def _with_placement_advice(harm: Harm, placement: KeyPlacement) -> Harm:
     """Name the options that put a key in its partition, which confirming the harm does not."""
-    advice = "Choose the key's partition with --partition, or with --keep-partition for lines of `ktui tail --json`."
-    return replace(harm, message=f"{harm.message} {advice}")
+    advice = (
+        "Choose the key's partition with --partition, or with --keep-partition for lines of `ktui tail --json`"
+        if placement.unread is None
+        else NAME_A_PARTITIONER
+    )
+    return replace(harm, message=f"{harm.message} {advice}.")
 
 
 def _previewed_harms(change: Produce, placement: KeyPlacement | None) -> tuple[HarmCheck, ...]:
     """Return the harms that any record would cause, for a dry run, which reads no input."""
     harms = []
     if placement is not None and placement.is_compacted and placement.is_unexplained:
-        harms.append(_with_placement_advice(placement.misplacement()))
+        harms.append(_with_placement_advice(placement.misplacement(), placement))
     if change.has_text_keys and change.key_sample and (harm := change.key_sample.text_key_harm()):
         harms.append(harm)
     return (HarmCheck.settled(tuple(harms)),) if harms else ()
@@ -410,6 +426,11 @@ def _is_number(key: bytes | None) -> bool:
     return key is not None and key.removeprefix(b"-").isdigit()
 
 
+def _has_number(keys: Sequence[bytes | None]) -> bool:
+    """Return whether `_is_number` holds for any key, without a Python call for each."""
+    return any(map(bytes.isdigit, map(bytes.removeprefix, filter(None, keys), repeat(b"-"))))
+
+
 class _RecordChecks:
     """The checks between the input and the writer, which choose a key's partition and stop before a harm."""
 
@@ -420,15 +441,18 @@ class _RecordChecks:
         self._limit = limit
         self._count = len(change.seen.partitions)
         named = None if change.partitioner == AUTO else change.partitioner
-        self._preparer = RecordPreparer(
-            change.seen, change.configs, named or DEFAULT_PARTITIONER, change.warn
-        )
+        self._preparer = RecordPreparer(change.seen, named or DEFAULT_PARTITIONER, change.warn)
         self._placement = change.placement
         self._checks_keys = change.detects_partitioner
         """False once no further key needs `_check_key`."""
         self._checks_format = True
-        """False once the first number among the keys has been compared with the topic's keys."""
-        self._is_compacted = topic_settings(change.configs).is_compacted
+        """False once a number among the keys has been compared with the topic's keys."""
+        self._checks_timestamps = True
+        """False once no further timestamp can be a finding."""
+        self._warned: Findings = ()
+        self._is_compacted = topic_settings(known_configs(change.configs)).is_compacted
+        if self._placement is not None:
+            self._use_placement(self._placement)
 
     async def write(self, records: NewRecords, writer: BufferedWriter) -> None:
         """Pass the records to the writer. At the first that fails a check, pass those before it, and raise."""
@@ -450,17 +474,37 @@ class _RecordChecks:
         return (
             max(filter(None, records.partitions), default=0) >= self._count
             or not self._limit.surely_accepts(records)
-            or (has_any(records.timestamps_ms) and self._preparer.has_old_timestamp(records.timestamps_ms))
-            or (self._checks_keys and has_any(records.keys) and None in records.partitions)
-            or (self._checks_format and self._change.has_text_keys and any(map(_is_number, records.keys[:1])))
+            or self._has_suspect_timestamp(records)
+            or self._has_suspect_placement(records)
+            or self._has_suspect_key_format(records)
         )
+
+    def _has_suspect_timestamp(self, records: NewRecords) -> bool:
+        if not (self._checks_timestamps and has_any(records.timestamps_ms)):
+            return False
+        oldest_ms = min([timestamp for timestamp in records.timestamps_ms if timestamp is not None])
+        return replaces_timestamps(self._change.configs) or bool(self._new_expiry(oldest_ms))
+
+    def _has_suspect_placement(self, records: NewRecords) -> bool:
+        if not (self._checks_keys and has_any(records.keys) and None in records.partitions):
+            return False
+        return self._placement is None or self._placement.checks_values or None in records.values
+
+    def _has_suspect_key_format(self, records: NewRecords) -> bool:
+        if not self._checks_format:
+            return False
+        if (sample := self._placement or self._change.key_sample) is not None:
+            self._checks_format = bool(sample.text_key_warning())
+            return self._checks_format and _has_number(records.keys)
+        is_worth_a_sample = self._change.has_text_keys and (self._is_compacted or None in records.values)
+        return is_worth_a_sample and _has_number(records.keys)
 
     async def _check(self, record: NewRecord) -> None:
         _check_partition(self._change.topic, record, self._count)
         if batch_size(record) > self._limit.bytes:
             await asyncio.to_thread(self._limit.check, record)
-        if self._preparer.check_timestamp(record):
-            await self.accept(_expiry_harm(self._change, record))
+        if self._checks_timestamps and record.timestamp_ms is not None:
+            await self._check_timestamp(record)
         if self._checks_keys and record.key is not None and record.partition is None:
             await self._check_key(record)
         if self._checks_format and _is_number(record.key):
@@ -472,18 +516,40 @@ class _RecordChecks:
         self._change.tally.harms.extend(harms)
         await self._context.late_harms.accept(harms, self._change.ask)
 
+    def _new_expiry(self, timestamp_ms: int | None) -> Findings:
+        findings = check_expiry(self._change.topic, self._change.configs, timestamp_ms)
+        return () if findings == self._warned else findings
+
+    async def _check_timestamp(self, record: NewRecord) -> None:
+        """Have the user confirm a timestamp that may expire at once. A warning does not excuse an older one."""
+        change = self._change
+        if replaces_timestamps(change.configs):
+            self._checks_timestamps = False
+            reason = f"{change.topic} has message.timestamp.type=LogAppendTime"
+            change.warn(record.number, f"--keep-timestamp has no effect, because {reason}")
+        findings = self._new_expiry(record.timestamp_ms)
+        if harms := harms_to_confirm(findings):
+            await self.accept(*(_at_line(harm, record) for harm in harms))
+            self._checks_timestamps = False
+        elif findings:
+            self._warned = findings
+            for warning in unmeasured_warnings([HarmCheck.settled(findings)]):
+                change.warn(record.number, warning.rstrip("."))
+
+    def _use_placement(self, placement: KeyPlacement) -> None:
+        self._placement = placement
+        self._preparer.partitioner = placement.partitioner
+        self._checks_keys = placement.is_in_doubt
+
     async def _check_key(self, record: NewRecord) -> None:
         """Detect the partitioner once, and have the user confirm a record that may miss its key."""
-        if self._placement is None:
-            self._placement = await _detect_partitioner(
-                self._context.admin, self._change, self._context.timeout_s
-            )
-            for warning in self._placement.warnings():
+        if (placement := self._placement) is None:
+            placement = await _detect_partitioner(self._context.admin, self._change, self._context.timeout_s)
+            self._use_placement(placement)
+            for warning in placement.warnings():
                 self._change.note(warning)
-        self._preparer.partitioner = self._placement.partitioner
-        self._checks_keys = self._placement.is_unexplained or bool(self._placement.moved)
-        if harm := self._placement.harm(record):
-            await self.accept(_with_placement_advice(harm))
+        if harms := harms_to_confirm(placement.check(record)):
+            await self.accept(*(_with_placement_advice(harm, placement) for harm in harms))
             self._checks_keys = False
 
     async def _check_key_format(self, record: NewRecord) -> None:
@@ -493,26 +559,25 @@ class _RecordChecks:
         """
         change = self._change
         assert change.seen is not None
-        self._checks_format = False
         sample = self._placement or change.key_sample
         if sample is None and change.has_text_keys and (self._is_compacted or record.value is None):
             sample = await _sample_key_format(self._context.admin, change.seen)
         if sample is None:
             return
+        self._checks_format = False
         if change.has_text_keys and (harm := sample.text_key_harm()):
-            await self.accept(replace(harm, message=line_prefix(record.number) + harm.message))
+            await self.accept(_at_line(harm, record))
+        elif change.has_text_keys and record.value is None and (unread := sample.unread) is not None:
+            # Most keys that look like numbers are text, so this is not worth a confirmation.
+            change.note(
+                f"If the keys of {change.topic} are binary, a number as text deletes nothing. {unread.text}"
+            )
         elif not change.key_warning and (warning := sample.text_key_warning()):
             change.note(warning)
 
 
-def _expiry_harm(change: Produce, record: NewRecord) -> Harm:
-    return Harm(
-        HarmKind.LOSE_RECORDS,
-        f"{line_prefix(record.number)}The timestamp is older than the retention of {change.topic} "
-        f"(retention.ms={change.configs['retention.ms']}), so Kafka can delete the record at once. "
-        "Raise retention.ms, or omit --keep-timestamp.",
-        change.topic,
-    )
+def _at_line(harm: Harm, record: NewRecord) -> Harm:
+    return replace(harm, message=line_prefix(record.number) + harm.message)
 
 
 async def _write_records(

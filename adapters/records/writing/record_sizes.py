@@ -12,6 +12,8 @@ from ktui.frozen import frozen
 
 JAVA_LIMIT: Final = 1 << 20
 """The default max.request.size of Java's producer."""
+_REQUEST_LIMIT: Final = 64 << 20
+"""A size well below the default socket.request.max.bytes, above which a broker only closes the connection."""
 _MESSAGE_TOO_LARGE: Final = 10
 _FIXED_FIELDS: Final = 3
 _MAX_FRAMING_BYTES: Final = 100
@@ -60,14 +62,22 @@ class SizeLimit:
         return RecordTooLargeError(f"{line_prefix(number)}{what} is too large: {self.reason}")
 
 
-def record_size_limit(topic: str, known: int | None, otherwise: int | None) -> SizeLimit:
+def record_size_limit(
+    topic: str, known: int | None, otherwise: int | None, *, is_transient: bool = False
+) -> SizeLimit:
     """Return the topic's limit: `known` if its max.message.bytes could be read, else `otherwise`, else 1 MiB.
 
     `otherwise` is --max-record-size. Like max.request.size in Java's producer, it applies before compression.
+    `is_transient` means that the limit may be readable on other days. The broker then decides instead of the
+    default, so that a job with large records keeps working.
     """
     if known is not None:
         return SizeLimit(known, f"{topic} accepts at most {known:,} bytes (max.message.bytes)")
     because = f"because ktui could not read max.message.bytes for {topic}"
+    if is_transient and otherwise in (None, JAVA_LIMIT):
+        return SizeLimit(
+            _REQUEST_LIMIT, f"the limit is {_REQUEST_LIMIT:,} bytes, {because}", allows_compression=False
+        )
     if otherwise is None:
         return SizeLimit(JAVA_LIMIT, f"the limit is {JAVA_LIMIT:,} bytes, {because}")
     reason = f"the limit is {otherwise:,} bytes (--max-record-size), {because}"

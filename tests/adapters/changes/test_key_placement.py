@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
+from contextlib import suppress
+from unittest.mock import Mock
 from zlib import crc32
 
 import pytest
@@ -13,7 +15,8 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.produce import Produce
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, GuardError
-from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords
+from ktui.tui.dialogs.records.produce_form import SingleRecord, write
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import Given
 from tests.adapters.changes.keyed_records import KEYS, java
@@ -200,3 +203,53 @@ async def test_number_in_the_input_gets_one_warning_among_binary_keys(
         users.logs[java(stored) % 6].append([(stored, b"v")])
     await users.write(NewRecord(b"v", key), NewRecord(b"w", key), has_keys=True, typed_key=typed_key)
     assert sum("binary" in note for note in users.notes) == warnings
+
+
+@pytest.mark.parametrize("has_keys", [False, True])
+@pytest.mark.parametrize("policy", ["compact", "delete"])
+async def test_tombstone_for_an_unreadable_topic_needs_a_partitioner(users, policy, has_keys) -> None:
+    users.fill(crc32, policy)
+    users.cluster.denied.add("users")
+    records = [NewRecord(b"new", KEYS[0]), NewRecord(b"new", KEYS[1]), NewRecord(None, KEYS[2], number=3)]
+    change = Produce("users", Given(*records), has_keys=has_keys)
+    executor = users.executor()
+    await executor.apply(await executor.plan(change))
+    (harm,) = change.tally.harms
+    assert (change.tally.records, harm.message[:7]) == (2, "line 3:")
+    assert "needs Read on topic users. Set --partitioner" in harm.message
+    assert (await users.write(*records, partitioner="crc32")).tally.records == 3
+
+
+async def test_tombstone_needs_no_read_if_the_topic_is_empty_or_its_partition_is_given(users) -> None:
+    users.cluster.denied.add("users")
+    assert (await users.write(NewRecord(None, b"k"))).tally.records == 1
+    assert (await users.write(NewRecord(None, b"k", partition=1))).tally.records == 1
+
+
+async def test_form_asks_for_the_partition_of_a_tombstone_and_lists_the_likely_ones(users) -> None:
+    users.fill(crc32)
+    users.cluster.denied.add("users")
+    change = Produce("users", SingleRecord(NewRecord(None, KEYS[0], number=0)))
+    with pytest.raises(ConfigError, match=rf"^Enter a partition.* {crc32(KEYS[0]) % 6} with crc32"):
+        await write(Mock(operator=users.executor()), change)
+
+
+@pytest.mark.parametrize("policy", ["compact", "delete"])
+@pytest.mark.parametrize("before", [(), (b"a", b"b"), (b"a", b"7")])
+async def test_text_number_among_binary_keys_is_a_harm_wherever_it_is_in_a_batch(
+    users, policy, before
+) -> None:
+    (log,) = users.cluster.create("users")
+    users.cluster.configs["users"]["cleanup.policy"] = policy
+    log.append([(number.to_bytes(8), b"v") for number in range(30)])
+    records = NewRecords.of([*(NewRecord(b"v", key) for key in before), NewRecord(None, b"-42")])
+
+    async def batches() -> AsyncIterator[NewRecords]:
+        yield records
+
+    change = Produce("users", batches(), has_text_keys=True)
+    executor = users.executor()
+    with suppress(GuardError):
+        await executor.apply(await executor.plan(change))
+    assert [harm.kind for harm in change.tally.harms] == [HarmKind.WRITE_MALFORMED_RECORDS]
+    assert None not in log.values()

@@ -8,7 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Confirmation
-from ktui.adapters.changes.harms import Harm, HarmKind
+from ktui.adapters.changes.harms import Harm, HarmKind, harms_to_confirm
 from ktui.adapters.changes.operations.produce import HEADERS, KEY, PARTITION, Produce
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, ConfigError
@@ -138,7 +138,7 @@ class ProduceForm(FormScreen):
 async def write(cluster: LiveCluster, change: Produce) -> None:
     """Plan a produce change and apply it immediately.
 
-    Raises ConfigError, which asks for a partition, if a single record may miss its key in a compacted topic.
+    Raises ConfigError, which asks for a partition, if a single record may miss the key that it replaces or deletes.
     """
     record = None
     if isinstance(change.records, SingleRecord):
@@ -150,8 +150,10 @@ async def write(cluster: LiveCluster, change: Produce) -> None:
     if plan.change.key_warning and not plan.refusals:
         raise _TextKeyError(f"{plan.change.key_warning} Send again to write it anyway.")
     placement = None if plan.refusals else plan.change.placement
-    if record is not None and placement is not None and (harm := placement.harm(record)):
-        raise ConfigError(f"Enter a partition and send again. {harm.message}")
+    if record is not None and record.key is not None and placement is not None:
+        for harm in harms_to_confirm(placement.check(record)):
+            choices = "" if placement.unread is None else f" {placement.usual_partitions(record.key)}"
+            raise ConfigError(f"Enter a partition and send again.{choices} {harm.message}")
     await cluster.operator.apply(plan)
 
 

@@ -5,6 +5,7 @@ import json
 import os
 import re
 from collections.abc import AsyncIterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 from unittest.mock import AsyncMock, Mock
@@ -25,11 +26,13 @@ from ktui.adapters.common.errors import (
     ConfigError,
     NoResponseError,
     RequestError,
+    RequestWithheldError,
     UnknownOutcomeError,
 )
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, ProduceResult
+from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 from tests.adapters.changes.examples import Given
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.state import SECOND_ID
@@ -242,3 +245,20 @@ async def test_all_records_are_reported_as_written_if_the_producer_is_interrupte
     with pytest.raises(asyncio.CancelledError):
         await state.operator.apply(await state.operator.plan(change))
     assert state.results() == [("unknown", INTERRUPTED)]
+
+
+@pytest.mark.parametrize(
+    ("error", "is_sent"),
+    [
+        (RequestWithheldError("ZooKeeper seems down"), True),
+        (AuthorizationError(29, "DENIED", "denied"), False),
+    ],
+)
+async def test_broker_decides_about_a_large_record_if_the_configs_are_only_unavailable(
+    state: Producing, error: AdapterError, is_sent: bool
+) -> None:
+    state.cluster.intercept(ApiKey.DESCRIBE_CONFIGS, Mock(side_effect=error))
+    change = Produce("orders", Given(NewRecord(b"v" * 2_000_000)), largest_record=JAVA_LIMIT)
+    with suppress(RequestError):
+        await state.operator.apply(await state.operator.plan(change))
+    assert change.tally.records == is_sent
