@@ -27,7 +27,7 @@ from ktui.adapters.client.time_lookup.lookup import TimeLookup
 from ktui.adapters.client.time_lookup.results import offset_or_end
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.concurrency import gather_all, in_background
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError
 from ktui.adapters.dlq.dead_letter import RecordId, times_sent_back
 from ktui.adapters.dlq.own_runs import covers_all_runs
 from ktui.adapters.dlq.topic_log import TopicLog
@@ -44,17 +44,23 @@ async def check_other_runs(
     if not choice.fingerprints or (change.resends and change.only is not None):
         return [], []
     last = await best_effort(_last_transaction(admin.client, change.transactional_id))
-    if last is UNKNOWN or last is None:
+    if last is None:
         return [], []
-    if choice.history and covers_all_runs(choice.journal, last.producer_id, last.producer_epoch):
+    if last is UNKNOWN:  # The targets are the only other evidence.
+        started_at = None
+    elif choice.history and covers_all_runs(choice.journal, last.producer_id, last.producer_epoch):
         return [], []
-    # A run that began no transaction has erased the time of the run before it.
-    last_run_ms = int((last.started_at or time.time()) * 1_000)
+    else:
+        started_at = (
+            last.started_at
+        )  # A run that began no transaction has erased the time of the run before it.
+    last_run_ms = int((started_at or time.time()) * 1_000)
     scans = [_TargetScan(admin, target.topic, choice) for target in choice.written_to]
     await gather_all(scan.run(last_run_ms) for scan in scans)
     harms = [scan.harm() for scan in scans if scan.found]
+    were = "may have been" if last is UNKNOWN else "were"
     warnings = [
-        f"Dead letters from {change.topic} were sent back before, and {scan.name} could not be read in full. "
+        f"Dead letters from {change.topic} {were} sent back before, and {scan.name} could not be read in full. "
         "Any that another user or machine sent will be duplicated."
         for scan in scans
         if not (scan.found or scan.is_complete)
@@ -63,7 +69,7 @@ async def check_other_runs(
 
 
 async def _last_transaction(client: KafkaClient, transactional_id: str) -> Transaction | None:
-    """Return the coordinator's state of the ID, or None if no broker knows the ID.
+    """Return the coordinator's state of the ID, or None if no broker knows the ID. Raises AdapterError.
 
     Every broker is queried, because FindCoordinator would create `__transaction_state`.
     """
@@ -75,9 +81,15 @@ async def _last_transaction(client: KafkaClient, transactional_id: str) -> Trans
             )
             for broker in client.known_brokers()
         ]
+        errors = []
         for request in asyncio.as_completed(requests):
-            with suppress(AdapterError):  # Only the coordinator responds without an error.
+            try:
                 return next(iter(await request), None)
+            except AdapterError as error:  # Only the coordinator responds without an error.
+                errors.append(error)
+    for failure in errors:
+        if isinstance(failure, AuthorizationError) or not isinstance(failure, RequestError):
+            raise failure
     return None
 
 

@@ -246,13 +246,8 @@ def _partition_warnings(change: SendBack, target: TargetTopic, choice: SendBackS
 
 
 def _target_warnings(change: SendBack, target: TargetTopic, choice: SendBackSelection) -> Iterator[str]:
-    """Warn about the target topic's compaction, missing Read permission, offline partitions and retention."""
+    """Warn about the target topic's missing Read permission, offline partitions and retention."""
     name = target.topic.name
-    if target.is_compacted is None:
-        yield (
-            f"The config of {name} could not be read. If the topic is compacted, each record sent back replaces "
-            "any newer record with the same key."
-        )
     if target.is_unreadable and choice.in_transactions:
         yield (
             f"You are not authorized to read {name}. After an interruption, the last batch cannot be checked and "

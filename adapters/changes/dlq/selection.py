@@ -105,14 +105,18 @@ class SendBackSelection:
     """The number of records whose key maps to a different partition than they came from, by target topic."""
     guessed: Counter[str] = field(default_factory=Counter)
     """The number of records whose partition is chosen by a guessed partitioner, by target topic."""
+    guessed_tombstones: Counter[str] = field(default_factory=Counter)
+    """The number of tombstones among the `guessed` records."""
+    oldest_kept_ms: dict[str, int] = field(default_factory=dict)
+    """The oldest timestamp that a record keeps, by target topic."""
     lost: Mapping[tuple[str, RecordId], Receipt] = field(default_factory=dict)
     """The earlier deliveries whose target has since been recreated or truncated."""
     replacements: defaultdict[str, dict[RecordId, Replacement]] = field(
         default_factory=lambda: defaultdict(dict)
     )
-    """The selected records that go to each compacted topic."""
+    """The selected records that go to each topic that may be compacted."""
     newer_values: Mapping[str, NewerValues] = field(default_factory=dict)
-    """The scans of the compacted topics whose newer values must not be replaced."""
+    """The scans of the topics whose newer values must not be replaced."""
     superseded: list[RecordId] = field(default_factory=list)
     """The dead letters that are skipped, because they would replace a newer value."""
     fingerprints: dict[str, dict[int, list[RecordId]]] = field(default_factory=dict)
@@ -123,15 +127,17 @@ class SendBackSelection:
     """The dead letters of the batch that is `broken_off`."""
 
     def reason_to_keep_newer(self, prepared: OutgoingRecord) -> str | None:
-        """Return why a record must not be written to its compacted topic, or None. A superseded one is noted."""
-        if (scan := self.newer_values.get(prepared.topic)) is None:
+        """Return why a record must not be written to its topic, or None. A superseded one is noted."""
+        if prepared.record.key is None or (scan := self.newer_values.get(prepared.topic)) is None:
             return None
         if prepared.dead_letter.id not in scan.replacements:
             return f"not checked for a newer value in {prepared.topic}. Run the command again"
         if not scan.is_superseded(prepared.dead_letter.id):
             return None
         self.superseded.append(prepared.dead_letter.id)
-        return f"the key has a newer value in {prepared.topic}, which is compacted"
+        target = self.targets[prepared.topic]
+        assert target is not None
+        return f"the key has a newer value in {prepared.topic}, which {target.compaction_clause}"
 
     def unsent(self, sent: JournalState) -> set[RecordId]:
         """Return the planned letters that no other run has sent since the plan was made."""
@@ -292,7 +298,7 @@ async def _add_target(
     is_by_key = first.record.key is not None and not target.has_partition(came_from)
     is_unknown = not (change.partitioner or target.partitioner) and len(topic.partitions) > 1
     # Later dead letters may need a guess too: usually with --to, and at the cost of a harm in a compacted topic.
-    may_guess = is_by_key or change.to is not None or target.is_compacted
+    may_guess = is_by_key or change.to is not None or target.may_be_compacted
     if may_guess and is_unknown and target.guess and target.is_sampled:
         target = unknown_to_none(await best_effort(resample_target(admin, target))) or target
     choice.targets[name] = target = replace(target, partitioner=change.partitioner or target.partitioner)
@@ -311,7 +317,11 @@ def _add_to_selection(choice: SendBackSelection, prepared: OutgoingRecord, *, wa
     if dead_letter.id not in choice.in_doubt:
         same = choice.fingerprints.setdefault(prepared.topic, {}).setdefault(fingerprint(record), [])
         same.append(dead_letter.id)
-    if target is not None and target.is_compacted and record.key is not None:
+    if (kept_ms := record.timestamp_ms) is not None:
+        choice.oldest_kept_ms[prepared.topic] = min(
+            kept_ms, choice.oldest_kept_ms.get(prepared.topic, kept_ms)
+        )
+    if target is not None and target.may_be_compacted and record.key is not None:
         choice.replacements[prepared.topic][dead_letter.id] = Replacement.of(
             dead_letter, prepared.topic, prepared.partition, record.key, record.value
         )
@@ -333,7 +343,9 @@ def _count_partition_changes(choice: SendBackSelection, prepared: OutgoingRecord
     assert target is not None
     key = prepared.record.key
     came_from = _source_partition(prepared.dead_letter, prepared.topic)
-    choice.guessed[prepared.topic] += target.is_guess(key, came_from)
+    if target.is_guess(key, came_from):
+        choice.guessed[prepared.topic] += 1
+        choice.guessed_tombstones[prepared.topic] += prepared.record.value is None
     if came_from is not None and not target.has_partition(came_from):
         choice.moved[prepared.topic] += 1
     elif came_from is not None and key and growth is not None:

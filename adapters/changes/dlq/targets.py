@@ -9,11 +9,14 @@ from itertools import islice
 from typing import Final
 
 from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.harm_evidence import Unread
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.target_configs import known_configs, read_target_configs
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.dlq.dead_letter import times_sent_back
 from ktui.adapters.dlq.topic_log import TopicLog
 from ktui.adapters.records.partitioning.learner import (
@@ -58,6 +61,16 @@ class TargetTopic:
     grown_from: int | None = None
     """The earlier partition count that explains where the dead letters came from, if there is one."""
     timestamp_limits: TimestampLimits = field(default_factory=TimestampLimits)
+    configs: Mapping[str, str] | Unread = field(default_factory=dict)
+
+    @property
+    def may_be_compacted(self) -> bool:
+        return self.is_compacted is not False
+
+    @property
+    def compaction_clause(self) -> str:
+        """Return `is compacted`, or `may be compacted` if the cleanup policy is unknown."""
+        return "is compacted" if self.is_compacted else "may be compacted"
 
     def with_samples(self, newest: Sequence[Record]) -> TargetTopic:
         """Return a copy with what the topic's newest records, newest first, reveal about its partitioner."""
@@ -116,12 +129,12 @@ class TargetTopic:
 
 async def inspect_target(admin: BrokerAdmin, topic: TopicDescription) -> TargetTopic:
     """Build a `TargetTopic` from the configs, permissions and newest records that can be read in a short time."""
-    settings, newest, permissions = await asyncio.gather(
-        best_effort(admin.client.topic_configs(topic.name)),
+    configs, newest, permissions = await asyncio.gather(
+        read_target_configs(admin, topic.name),
         best_effort(_sample_newest_records(admin, topic)),
         best_effort(admin.authorized_operations(SubjectKind.TOPIC, topic.name)),
     )
-    values = {} if settings is UNKNOWN else {name: config.value or "" for name, config in settings.items()}
+    values = known_configs(configs)
     largest = values.get("max.message.bytes", "")
     denied = (
         ()
@@ -136,6 +149,7 @@ async def inspect_target(admin: BrokerAdmin, topic: TopicDescription) -> TargetT
         is_unreadable=AclOperation.READ in denied,
         is_unwritable=AclOperation.WRITE in denied,
         timestamp_limits=TimestampLimits.from_configs(values),
+        configs=configs,
     )
     return target if newest is UNKNOWN else target.with_samples(newest)
 
@@ -154,8 +168,14 @@ async def resample_target(admin: BrokerAdmin, target: TargetTopic) -> TargetTopi
 
 
 async def _sample_newest_records(admin: BrokerAdmin, topic: TopicDescription) -> Sequence[Record]:
-    """Return the topic's newest records, or none if it has only one partition."""
-    return await TopicLog(admin, topic).newest(_SAMPLE_SIZE) if len(topic.partitions) > 1 else ()
+    """Return the topic's newest records, or none if it has only one partition. Raises AdapterError."""
+    if len(topic.partitions) == 1:
+        return ()
+    log = TopicLog(admin, topic)
+    newest = await log.newest(_SAMPLE_SIZE)
+    if log.faults and not newest:
+        raise NoResponseError(" ".join(log.error_messages()))
+    return newest
 
 
 def sampled_keys(newest: Iterable[Record]) -> dict[bytes, int]:

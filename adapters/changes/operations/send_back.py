@@ -31,9 +31,11 @@ from ktui.adapters.changes.dlq.selection import (
     select_dead_letters,
 )
 from ktui.adapters.changes.dlq.sender import RESUME_HINT, DeadLetterSender
+from ktui.adapters.changes.dlq.target_harms import check_targets, scan_for_newer_values
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.groups.readers import read_consumers
-from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.harm_evidence import Unread
+from ktui.adapters.changes.harms import Findings, HarmCheck
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
@@ -223,7 +225,7 @@ class SendBackOperation(Operation[SendBack]):
             admin, change
         )
         duplicates, unchecked = await check_other_runs(admin, change, choice)
-        harms = (*harms, *duplicates, *_misplacement_harms(choice))
+        harms = (*harms, *duplicates, *check_targets(choice))
         consumers = {
             target.topic.name: await read_consumers(context, target.topic) for target in choice.written_to
         }
@@ -315,68 +317,35 @@ async def _may_use_transactions(admin: BrokerAdmin, change: SendBack) -> bool:
 
 async def _select_without_superseded(
     context: PlanContext, change: SendBack, log: TopicLog
-) -> tuple[SendBackSelection, tuple[Harm, ...]]:
+) -> tuple[SendBackSelection, Findings]:
     """Select the dead letters, and return the harms of those that may replace newer values in a compacted topic."""
     select = partial(_select_dead_letters, context, log=log, skips_unwritable=True)
     choice = await select(change)
     if not choice.record_ids and any(target and target.is_unwritable for target in choice.targets.values()):
         # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
         return await select(change, skips_unwritable=False), ()
-    scans, harms = await _scan_compacted(context, change, choice)
+    scan = partial(scan_for_newer_values, context.admin, replaces_newer=change.replaces_newer)
+    scans, findings = await scan(choice)
     if not _has_superseded(scans.values()):
         choice.newer_values = scans
-        return choice, harms
+        return choice, tuple(findings.values())
     if len(choice.record_ids) == change.first:  # Later dead letters take the place of the skipped ones.
-        scans, harms = await _scan_compacted(context, change, await select(replace(change, first=None)))
+        scans, findings = await scan(await select(replace(change, first=None)))
     choice = await select(change, newer_values=scans)
-    return choice, tuple(harm for harm in harms if harm.resource in choice.by_target)
+    return choice, tuple(finding for name, finding in findings.items() if name in choice.by_target)
 
 
 def _has_superseded(scans: Iterable[NewerValues]) -> bool:
     return any(scan.is_superseded(record_id) for scan in scans for record_id in scan.replacements)
 
 
-async def _scan_compacted(
-    context: PlanContext, change: SendBack, choice: SendBackSelection
-) -> tuple[dict[str, NewerValues], tuple[Harm, ...]]:
-    """Return the scans that decide which dead letters are skipped, and a harm for each other compacted target."""
-    scans = {}
-    harms = []
-    for topic in (target.topic for target in choice.written_to if target.is_compacted):
-        scan = NewerValues(topic, choice.replacements[topic.name])
-        try:
-            await scan.scan(context.admin.client)
-        except AdapterError as error:
-            text = f"{topic.name} is compacted, and could not be checked for newer values ({str(error).rstrip('.')})."
-            text += " Each record sent back replaces the current value of its key."
-            harms.append(Harm(HarmKind.REPLACE_NEWER_VALUES, text, topic.name))
-            continue
-        superseded = [record_id for record_id in scan.replacements if scan.is_superseded(record_id)]
-        if superseded and change.replaces_newer:
-            text = f"{plan_text.format_dead_letter_count(len(superseded))} will replace newer values in {topic.name}"
-            text += f", which is compacted: {plan_text.format_superseded(superseded)}."
-            harms.append(Harm(HarmKind.REPLACE_NEWER_VALUES, text, topic.name))
-        else:
-            scans[topic.name] = scan
-    return scans, tuple(harms)
-
-
-def _misplacement_harms(choice: SendBackSelection) -> Iterator[Harm]:
-    """Yield a harm for each compacted target that may have a key in another partition than the guessed one."""
-    for target in choice.written_to:
-        name = target.topic.name
-        if target.is_compacted and target.has_unsampled_keys and (guessed := choice.guessed[name]):
-            text = (
-                f"{name} is compacted, and its partitioner is unknown, so "
-                f"{plan_text.format_dead_letter_count(guessed)} may go to another partition than the key's "
-                "current value, and leave that value in place. Name the partitioner with --partitioner."
-            )
-            yield Harm(HarmKind.MISPLACE_KEYS, text, name)
-
-
 def _superseded_notes(choice: SendBackSelection) -> Iterator[str]:
     if choice.superseded:
         yield f"Skipped to keep newer values: {plan_text.format_superseded(choice.superseded)}."
+    for name, scan in choice.newer_values.items():
+        target = choice.targets.get(name)
+        if target is not None and isinstance(target.configs, Unread) and _has_superseded([scan]):
+            yield f"A newer value is replaced only if {name} is compacted. {target.configs.text}"
 
 
 async def _select_dead_letters(

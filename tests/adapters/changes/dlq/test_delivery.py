@@ -97,7 +97,7 @@ def test_dlq_send_back_waits_for_a_repeat_failure_after_the_first_accepted_recor
 
 
 def test_dlq_send_back_skips_records_whose_preserved_timestamp_is_too_old_for_the_topic(stage: Stage) -> None:
-    configure(stage, {"message.timestamp.before.max.ms": "1000"})
+    configure(stage, {"message.timestamp.before.max.ms": "1000", "retention.ms": "-1"})
     stage.patch.setattr(time, "time_ns", lambda: (NOW_MS + 1_002) * 1_000_000)
     reason = "the timestamp is too old for orders (message.timestamp.before.max.ms=1000)"
     assert reason not in " ".join(stage.plan().warnings)

@@ -85,3 +85,18 @@ async def test_older_keys_decide_the_partitioner_even_if_the_first_dead_letter_h
     executor = ChangeExecutor(cluster.admin, cluster.target, paths=paths)
     await executor.apply(await executor.plan(SendBack("mixed", to="users", wait_s=0)), typed="yes")
     assert b"again" in cluster.topics["users"][crc32(MISPLACED) % 3].values()
+
+
+@pytest.mark.parametrize(
+    ("value", "partitioner", "harms"),
+    [(None, None, [HarmKind.MISPLACE_KEYS]), (None, "crc32", []), (b"again", None, [])],
+)
+async def test_tombstone_for_an_unreadable_target_needs_a_partitioner(
+    paths, value, partitioner, harms
+) -> None:
+    cluster = with_hot_keys("delete", list(KEYS))
+    cluster.denied.add("users")
+    cluster.create("erasures")[0].append([(b"first", b"again"), (MISPLACED, value)])
+    executor = ChangeExecutor(cluster.admin, cluster.target, paths=paths)
+    plan = await executor.plan(SendBack("erasures", to="users", partitioner=partitioner))
+    assert [harm.kind for harm in plan.harms] == harms

@@ -8,6 +8,8 @@ from ktui.adapters.changes.dlq.selection import SendBack
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.dlq.dead_letter import SENT_BACK_HEADER
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
@@ -137,3 +139,30 @@ async def test_topic_without_compaction_is_not_scanned(stage):
     stage.write(b"ann", b"99")
     stage.cluster.denied.add("accounts")
     assert await stage.send(await stage.plan()) == (OutcomeState.DONE, [b"10", b"20"])
+
+
+@pytest.fixture(params=["denied", "unsupported"])
+def without_configs(stage, request) -> None:
+    if request.param == "denied":
+        stage.cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    else:
+        stage.cluster.disable(ApiKey.DESCRIBE_CONFIGS)
+
+
+async def test_newer_value_is_kept_if_the_cleanup_policy_is_unknown(stage, without_configs):
+    stage.write(b"ann", b"99")
+    stage.fail(None, b"no key")
+    plan = await stage.plan()
+    assert any("only if accounts is compacted" in warning for warning in plan.warnings)
+    assert await stage.send(plan) == (OutcomeState.INCOMPLETE, [b"20", b"no key"])
+
+
+async def test_unknown_cleanup_policy_stops_nothing_without_a_newer_value(stage, without_configs):
+    assert await stage.send(await stage.plan()) == (OutcomeState.DONE, [b"10", b"20"])
+
+
+async def test_target_without_readable_configs_or_records_needs_the_phrase(stage, without_configs):
+    stage.cluster.denied.add("accounts")
+    (harm,) = (await stage.plan(to="accounts")).harms
+    assert "accounts may be compacted" in harm.message
+    assert "needs Read on topic accounts" in harm.message

@@ -157,3 +157,10 @@ async def test_partition_is_read_from_its_start_if_a_lookup_by_time_is_inconclus
     monkeypatch.setattr(TimeLookup, "find", find)
     (harm,) = (await team.plan("bob")).harms
     assert "already sent 1 dead letter back to orders: 0:0." in harm.message
+
+
+async def test_targets_are_searched_if_the_transactional_id_cannot_be_described(team: Team) -> None:
+    await team.send("ann", first=1)
+    team.cluster.disable(ApiKey.DESCRIBE_TRANSACTIONS)
+    assert len((await team.plan("bob")).harms) == 1
+    assert not (await team.plan("ann")).harms

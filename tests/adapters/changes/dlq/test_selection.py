@@ -306,6 +306,7 @@ def test_dlq_send_back_plan_counts_the_dead_letters_whose_original_records_are_u
 def test_dlq_send_back_can_restore_the_original_timestamp_from_a_spring_header(
     stage: Stage, prefix: str
 ) -> None:
+    stage.cluster.configs["orders"]["retention.ms"] = "-1"
     earlier = NOW_MS - 5 * 3_600_000
     name = f"{prefix}original-timestamp"
     headers = dict(spring("orders", prefix=prefix)) | {name: struct.pack(">q", earlier)}
@@ -318,6 +319,7 @@ def test_dlq_send_back_can_restore_the_original_timestamp_from_a_spring_header(
 def test_dlq_send_back_copies_the_original_records_timestamp_if_there_is_no_timestamp_header(
     stage: Stage,
 ) -> None:
+    stage.cluster.configs["orders"]["retention.ms"] = "-1"
     stage.cluster.append(("orders", 0), b"k", b"v")
     stage.patch.setattr(simulated_records, "NOW_MS", NOW_MS + 60_000)
     stage.cluster.append((DLQ, 0), b"k", b"v", quarkus_headers("orders", 0, 0, "X", "no"))
