@@ -6,7 +6,6 @@ import json
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Final
 
 from ktui.adapters.changes.change import Confirmation
 from ktui.adapters.changes.harms import Harm, HarmKind
@@ -23,8 +22,6 @@ from ktui.tui.cli.exits import print_error
 from ktui.tui.cli.records.terminal_input import TerminalInput
 from ktui.tui.text.sanitise import safe
 
-_OPENING_LINES: Final = (b"{", b"[")
-"""The lines with which indented JSON starts."""
 CheckedItem = NewRecords | tuple[Harm, ...]
 
 
@@ -37,15 +34,16 @@ class ProduceCheck:
     lines: LineParser
     is_single_record: bool = False
     _is_watching: bool = True
-    """False while only the records in `_OPENING_LINES` can be mistakes."""
+    """False once no further record can be a mistake."""
     _is_first: bool = True
+    """Whether the input is still at its start. Indented JSON further down is part of a log, and not a mistake."""
     _held: NewRecord | None = None
     """A line of unfinished JSON. Only the next line shows whether it is a fragment or just an invalid record."""
     _reported: set[str] = field(default_factory=set)
 
     def inspect(self, records: NewRecords) -> Iterator[CheckedItem]:
         """Yield the records that are ready to be written, and the harms between them."""
-        if not (self._is_watching or self._has_opening_line(records)):
+        if not self._is_watching:
             yield records
             return
         start = 0
@@ -58,21 +56,16 @@ class ProduceCheck:
         if start < len(records):
             yield records[start:]
 
-    def _has_opening_line(self, records: NewRecords) -> bool:
-        return self._splits_lines and any(line in records.values for line in _OPENING_LINES)
-
     def _concerns(self, record: NewRecord) -> bool:
         """Return whether a record needs `_inspect_one`, which would slow down the copy of a topic with a schema."""
-        if self._is_first or self._held is not None or record.value in _OPENING_LINES:
+        if self._is_first or self._held is not None:
             return True
         return self._is_watching and bool(self.schemas.unencoded(record))
 
     def _inspect_one(self, record: NewRecord) -> Iterator[CheckedItem]:
         yield from self.release(record)
-        is_suspect = self._is_first or record.value in _OPENING_LINES
-        if is_suspect and self._splits_lines and _is_unfinished_json(record.value or b""):
+        if self._is_first and self._splits_lines and _is_unfinished_json(record.value or b""):
             self._held = record
-            self._is_watching = True
         else:
             yield from self._checked(record, is_fragment=False)
 

@@ -58,6 +58,7 @@ def test_editor_edits_typed_text_and_keeps_pasted_text_wherever_reads_end(size: 
         (b'{"broken":\n', PLAIN, (), None),
         (b'{"a": 1\n{"a": 2}', PLAIN, (), None),
         (b"x\n{\ny", PLAIN, (), None),
+        (b'started\nconfig:\n{\n "a": 1\n}\nready', PLAIN, (), None),
         (b'k:{\n "a": 1}', KEYED, (), "--single-record"),
         (b"[INFO] started", PLAIN, (), None),
         (b'[1]:{"a": 1}', KEYED, (), None),
@@ -83,12 +84,10 @@ async def test_likely_mistake_is_reported_once_before_the_first_record(
     ]
 
 
-@pytest.mark.parametrize(("data", "subjects"), [(b'[]\n{\n "a": 1\n}', ()), (b"\0\0\0\0\1\2\ntext", VALUE)])
-async def test_later_mistake_is_reported_before_its_line(
-    data: bytes, subjects: tuple[RecordPart, ...]
-) -> None:
+async def test_later_mistake_is_reported_before_its_line() -> None:
+    data = b"\0\0\0\0\1\2\ntext"
     lines = TextLineParser(keeps_bytes=True)
-    check = ProduceCheck("orders", TopicSchemas(subjects), lines)
+    check = ProduceCheck("orders", TopicSchemas(VALUE), lines)
     records = InputRecords(lines, Mock(side_effect=[data, b""]), check=check)
     first, (harm,), second, *_ = [item async for item in records if item]
     assert ([*first.numbers], harm.message[:7], second.numbers[0]) == ([1], "line 2:", 2)
