@@ -46,6 +46,7 @@ class GuardName(StrEnum):
     CLEAN_ELECTION = "unsafe-for-election"
     RESTORE = "unsafe-restore"
     BACKUP = "no-backup"
+    SCHEMA = "schema-not-registered"
     NAME = "name-not-confirmed"
     NOT_HANGING = "not-hanging"
     SAVE = "definition-not-saved"

@@ -195,6 +195,11 @@ class SubjectRegistry:
         self.deletes_only_permanently = "/ccompat/v6" in self.url
         """Whether this is Apicurio's older API, where a deleted schema cannot be fetched even by ID."""
 
+    @property
+    def client(self) -> RegistryClient:
+        """Return the client that fetches schemas by ID."""
+        return self._client
+
     def names(self) -> tuple[str, ...]:
         """Return the names of all subjects, sorted."""
         return tuple(

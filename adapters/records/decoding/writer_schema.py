@@ -61,6 +61,14 @@ def guid_header(guid: UUID, message_path: bytes) -> bytes:
     return bytes([_GUID_MAGIC]) + guid.bytes + message_path
 
 
+def with_header_id(headers: Headers, header_name: str, prefix: bytes) -> tuple[tuple[str, bytes | None], ...]:
+    """Return the headers with another ID in the valid schema ID header, which keeps its Protobuf message indexes."""
+    index = max(index for index, (name, _) in enumerate(headers) if name == header_name)
+    old = headers[index][1] or b""
+    path = old[_GUID_BYTES if old[0] == _GUID_MAGIC else PREFIX :]
+    return (*headers[:index], (header_name, prefix + path), *headers[index + 1 :])
+
+
 def _parse_id_header(header_name: str, headers: Headers) -> WriterSchema | None:
     """Parse the schema reference in the named header, or return None if it is missing or invalid.
 

@@ -29,6 +29,7 @@ from ktui.frozen import frozen
 
 if TYPE_CHECKING:
     from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
+    from ktui.adapters.schemas.copied_ids import CopiedIds
 
 MAX_LINE_BYTES: Final = 256 << 20
 """The maximum length of an input line. No broker would accept a larger record."""
@@ -174,6 +175,8 @@ class JsonLineParser:
     """The schema encoders, if any. With them, keys and values may be any JSON."""
     warn: Callable[[int, str], None] = field(default=lambda number, warning: None, compare=False)
     """Receives the line number and a warning for a line that is valid but suspicious."""
+    copied_ids: CopiedIds | None = field(default=None, compare=False)
+    """The target registry's schema IDs, for the keys and values that no encoder writes."""
 
     def max_line_bytes(self, largest_record: int) -> int:
         """Return the global line limit, because a line's `decoded` field can be many times the size of the record."""
@@ -181,7 +184,10 @@ class JsonLineParser:
         return MAX_LINE_BYTES
 
     def parse_lines(self, lines: Sequence[bytes], first_number: int) -> NewRecords:
-        """Return the record of each line that is not blank. Raises InvalidLineError at the first invalid line."""
+        """Return the record of each line that is not blank. Raises InvalidLineError at the first invalid line.
+
+        Raises `UnresolvedSchemaError` at the first line whose schema `copied_ids` has yet to look up.
+        """
         numbered = enumerate(_strip_file_markers(lines, first_number), first_number)
         return NewRecords.of([self._parse_line(line, number) for number, line in numbered if line.strip()])
 
@@ -239,6 +245,12 @@ class JsonLineParser:
         key = self._encode_key(document, encoders, line_headers)
         if "decoded" in document:
             _check_copied_numbers(document, key if self.key is None else None, encoders, line_headers)
+        if self.copied_ids is not None and document.get("decoded"):
+            translate = self.copied_ids.translate
+            if self.key is None and not (encoders and encoders.key):
+                key, line_headers = translate(document, RecordPart.KEY, key, line_headers, number)
+            if not (encoders and encoders.value):
+                value, line_headers = translate(document, RecordPart.VALUE, value, line_headers, number)
         headers = line_headers + self.headers
         if encoders is not None:
             headers = encoders.with_schema_headers(headers, key, value)

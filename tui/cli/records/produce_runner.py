@@ -16,7 +16,8 @@ from functools import partial
 from importlib import import_module
 from typing import Final
 
-from ktui.adapters.changes.harms import harm_documents
+from ktui.adapters.changes.copied_schemas import open_registry, resolve_copied_schema
+from ktui.adapters.changes.harms import harm_documents, harms_to_confirm
 from ktui.adapters.changes.operations.produce import Produce, ProduceProgress, starting_writer
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -26,13 +27,13 @@ from ktui.adapters.common.concurrency import in_background
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
-from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.records.encoding.topic_encoders import (
     TopicEncoders,
     fetch_latest_encoders,
     load_file_encoders,
 )
 from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, InvalidLineError, JsonLineParser, LineParser
+from ktui.adapters.schemas.copied_ids import CopiedIds, UnresolvedSchemaError
 from ktui.adapters.schemas.plain_records import TopicSchemas, look_up_schemas
 from ktui.adapters.schemas.subjects import call_registry
 from ktui.frozen import frozen
@@ -100,25 +101,42 @@ class InputRecords:
             lines = [bytes(buffer), *others]
             buffer = bytearray(lines.pop())
             for start in range(0, len(lines), _BATCH_LINES):
-                for item in self._parse(lines[start : start + _BATCH_LINES]):
+                async for item in self._parse(lines[start : start + _BATCH_LINES]):
                     yield item
                 await asyncio.sleep(0)
-        for item in self._parse([bytes(buffer)]) if buffer else ():
+        async for item in self._parse([bytes(buffer)] if buffer else []):
             yield item
         for item in () if self.check is None else self.check.release():
             yield item
 
-    def _parse(self, lines: list[bytes]) -> Iterator[CheckedItem]:
-        """Yield the checked records of the next lines. Raises ConfigError after those before an invalid line."""
-        first_number = self.position.lines + 1
-        try:
-            records = self.lines.parse_lines(lines, first_number)
-        except InvalidLineError as error:
-            yield from self._parse(lines[: error.number - first_number])
-            raise
-        if records:
-            yield from [records] if self.check is None else self.check.inspect(records)
-        self.position.lines += len(lines)
+    async def _parse(self, lines: list[bytes]) -> AsyncIterator[CheckedItem]:
+        """Yield the checked records of the next lines.
+
+        Raises ConfigError or GuardError after the records before a line that is invalid or lacks its schema.
+        """
+        while lines:
+            first_number = self.position.lines + 1
+            try:
+                records = self.lines.parse_lines(lines, first_number)
+            except InvalidLineError as error:
+                async for item in self._parse(lines[: error.number - first_number]):
+                    yield item
+                raise
+            except UnresolvedSchemaError as error:
+                specimen = error.specimen
+            else:
+                if records:
+                    for item in [records] if self.check is None else self.check.inspect(records):
+                        yield item
+                self.position.lines += len(lines)
+                return
+            async for item in self._parse(lines[: specimen.line - first_number]):
+                yield item
+            lines = lines[specimen.line - first_number :]
+            assert isinstance(self.lines, JsonLineParser)
+            assert self.lines.copied_ids is not None
+            if harms := harms_to_confirm(await resolve_copied_schema(self.lines.copied_ids, specimen)):
+                yield harms
 
     def _check_length(self, buffer: bytearray, line_number: int) -> None:
         """Raise an error if the buffered line is already too long to become a record."""
@@ -161,6 +179,8 @@ async def produce_lines(
             terminal.show_hint(f"Type or paste {expected}. Press ctrl+d to finish.")
         if by is not None or target.schema_files:
             lines = replace(lines, encoders=await call_registry(partial(_load_encoders, target, topic, by)))
+        if isinstance(lines, JsonLineParser) and (url := target.schema_registry if by is None else by.url):
+            lines = replace(lines, copied_ids=CopiedIds(open_registry(target, url), topic))
         schemas = await look_up_schemas(target, topic) if by is None else TopicSchemas()
         check = ProduceCheck(topic, schemas, lines, is_single_record)
         if schemas.failure:
@@ -194,7 +214,7 @@ async def _run_produce(
     """Plan and apply the change, print its result and return the exit code."""
     topic = change.topic
     tally = change.tally
-    async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
+    async with open_cluster(target, for_change=True, needs_configs=False, scope=CHANGE) as cluster:
         with in_background(_preload_if_distant()):
             await cluster.wait_until_reachable()
         plan = await cluster.operator.plan(change)
@@ -265,7 +285,7 @@ def _load_encoders(
     if registry is None:
         return load_file_encoders(target.schema_files, topic)
     return fetch_latest_encoders(
-        RegistryClient(registry.url, target.timeout_s, target.via, target.registry_trust(registry.url)),
+        open_registry(target, registry.url).client,
         topic,
         registry.message,
         in_headers=registry.names_in_headers,
