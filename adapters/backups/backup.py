@@ -110,7 +110,7 @@ def backup_warnings(header: Header, trailer: Trailer) -> Iterator[str]:
         more = f", and {len(errors) - 1:,} more" if len(errors) > 1 else ""
         yield f"The backup may lack groups, because some could not be read ({errors[0].rstrip('.')}{more})."
     if header.configs is None:
-        yield "The backup lacks the topic's configs, because reading them requires DescribeConfigs on the topic."
+        yield "The backup lacks the topic's configs."
     yield from trailer.notes
 
 
@@ -163,7 +163,7 @@ async def back_up_topic(
     # The groups come before the end offsets, so that no restored group skips a record.
     groups = await read_topic_groups(client, topic)
     ranges, share, is_whole = await _read_ranges(reader, options)
-    header = await _read_header(client, topic, ranges, groups)
+    header, config_notes = await _read_header(client, topic, ranges, groups)
     reserved = RESERVED_BYTES if options.checks_space else 0
     try:
         if options.checks_space:
@@ -181,7 +181,7 @@ async def back_up_topic(
             await _check_same_topic(client, reader, download)
             holes = await _count_unexplained(sizes, header, download)
             trailer = download.trailer(
-                [*_scope_notes(topic, options, groups), *_hole_notes(holes)], final_ends
+                [*config_notes, *_scope_notes(topic, options, groups), *_hole_notes(holes)], final_ends
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
@@ -237,17 +237,25 @@ def _by_partition[T](results: Mapping[int, T | AdapterError]) -> list[T]:
 
 async def _read_header(
     client: KafkaClient, topic: TopicDescription, ranges: list[PartitionRange], groups: TopicGroups
-) -> Header:
+) -> tuple[Header, list[str]]:
+    """Return the header, and the reason if it lacks the configs."""
+    notes = []
     try:
         described = await client.topic_configs(topic.name)
-    except AuthorizationError:
+    except AdapterError as error:
+        # The records are worth saving, and a restore asks for the configs that matter.
         own = inherited = None
+        notes.append(
+            "Reading the configs requires DescribeConfigs on the topic."
+            if isinstance(error, AuthorizationError)
+            else f"The configs could not be read: {str(error).rstrip('.')}."
+        )
     else:
         values = {key: one.value for key, one in sorted(described.items()) if one.value is not None}
         own = {key: value for key, value in values.items() if described[key].source is ConfigSource.TOPIC}
         inherited = {key: value for key, value in values.items() if key not in own}
     may_be_compacted = topic_settings({**(inherited or {}), **(own or {})}).is_compacted is not False
-    return Header(
+    header = Header(
         EXTENSIBLE_FORMAT if may_be_compacted else FIXED_FORMAT,
         created_ms=time.time_ns() // 1_000_000,
         cluster_id=(await client.metadata()).cluster_id,
@@ -261,6 +269,7 @@ async def _read_header(
         groups=dict(sorted(groups.offsets.items())),
         group_errors=groups.errors,
     )
+    return header, notes
 
 
 async def _check_same_topic(client: KafkaClient, reader: PartitionReader, download: Download) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import hashlib
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import zip_longest
 from pathlib import Path
 from typing import Final
@@ -23,13 +23,17 @@ from ktui.adapters.backups.file_format import (
     Trailer,
     Version,
     to_bytes,
+    to_headers,
 )
 from ktui.adapters.backups.file_reader import Block, DamagedBackupError, FileStamp, file_stamp, read_blocks
 from ktui.adapters.backups.resaved_files import repair_advice
 from ktui.adapters.backups.retention import retention_limit
+from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, has_schema_prefix
+from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC
 from ktui.adapters.records.decoding.formats import read_scalar
+from ktui.adapters.records.decoding.registry_client import SchemaId
+from ktui.adapters.records.decoding.writer_schema import Headers, detect_writer_schema
 from ktui.frozen import frozen
 
 type Progress = Callable[[int, int], None]
@@ -39,6 +43,8 @@ _RECORD_FRAMING_BYTES: Final = 10
 """The usual size of a record's lengths, attributes and deltas in a batch."""
 _HEADER_FRAMING_BYTES: Final = 2
 _MAX_NAME_BYTES: Final = 2**15 - 1
+_MAX_SCHEMA_IDS: Final = 1_000
+"""The most IDs to collect. Binary data without a schema can look like any number of them."""
 
 
 @dataclass(slots=True)
@@ -48,7 +54,9 @@ class RecordStats:
     partition_bytes: list[int]
     largest_bytes: int = 0
     null_keys: int = 0
-    has_schema_ids: bool = False
+    schema_ids: dict[tuple[RecordPart, SchemaId], None] = field(default_factory=dict)
+    """The distinct schema IDs of the keys and values, in the order in which they first appear."""
+    has_more_schema_ids: bool = False
     oldest_ms: int | None = None
     newest_ms: int | None = None
     expired: int = 0
@@ -178,16 +186,34 @@ class _Verifier:
             key = to_bytes(record.key) or b""
             value = to_bytes(record.value) or b""
             size = _RECORD_FRAMING_BYTES + len(key) + len(value)
+            has_id_header = False
             for name, data in record.headers:
                 size += _HEADER_FRAMING_BYTES + len(to_bytes(name) or b"") + len(to_bytes(data) or b"")
-                stats.has_schema_ids |= name in ID_HEADERS.values()
+                has_id_header |= name in ID_HEADERS.values()
             stats.partition_bytes[record.partition] += size
             if size > stats.largest_bytes:
                 stats.largest_bytes = size
             if record.key is None:
                 stats.null_keys += 1
-            if (value and value[0] == MAGIC) or (key and key[0] == MAGIC):
-                stats.has_schema_ids = stats.has_schema_ids or _has_schema_id(value) or _has_schema_id(key)
+            if has_id_header or (value and value[0] == MAGIC) or (key and key[0] == MAGIC):
+                headers = to_headers(record) if has_id_header else ()
+                self._collect_schema_id(RecordPart.KEY, key, headers)
+                self._collect_schema_id(RecordPart.VALUE, value, headers)
+
+    def _collect_schema_id(self, part: RecordPart, data: bytes, headers: Headers) -> None:
+        stats = self._stats
+        reference = detect_writer_schema(data, part, headers) if data else None
+        if reference is None or (part, reference.schema) in stats.schema_ids:
+            return
+        if (
+            reference.start and read_scalar(data) is not None
+        ):  # A Long or a UUID can start with the same bytes.
+            return
+        assert isinstance(reference.schema, SchemaId)
+        if len(stats.schema_ids) < _MAX_SCHEMA_IDS:
+            stats.schema_ids[part, reference.schema] = None
+        else:
+            stats.has_more_schema_ids = True
 
     def _measure_timestamps(self, records: Sequence[StoredRecord]) -> None:
         stats = self._stats
@@ -200,11 +226,6 @@ class _Verifier:
         if stats.oldest_unexpired_ms is not None:
             unexpired.append(stats.oldest_unexpired_ms)
         stats.oldest_unexpired_ms = min(unexpired, default=None)
-
-
-def _has_schema_id(data: bytes) -> bool:
-    """Return whether the data seems to start with a schema ID. A Long or a UUID can start with the same bytes."""
-    return has_schema_prefix(data) and read_scalar(data) is None
 
 
 def _parse_header(path: Path, line: bytes) -> Header:

@@ -91,7 +91,12 @@ def track_backup(name: str, path: Path, last_attempt: LastAttempt) -> AbstractCo
 
 
 def plan_backup(
-    context: PlanContext, topic: TopicDescription, directory: Path, topic_bytes: int | None
+    context: PlanContext,
+    topic: TopicDescription,
+    directory: Path,
+    topic_bytes: int | None,
+    *,
+    has_configs: bool,
 ) -> tuple[BackupOptions, tuple[GuardRefusal, ...]]:
     """Choose the backup's file, and return a refusal if the backup is already known to fail."""
     path = directory.absolute() / default_file_name(topic.name)
@@ -103,9 +108,19 @@ def plan_backup(
             if not existing.is_dir() or not os.access(existing, os.W_OK | os.X_OK):
                 raise ConfigError(f"{existing} is not a writable directory.")
             check_space(existing, topic_bytes or 0)
+            if not has_configs:
+                raise _missing_configs_error(topic.name)
     except GuardError as error:
         return options, (GuardRefusal(GuardName.BACKUP, str(error)),)
     return options, ()
+
+
+def _missing_configs_error(name: str) -> AdapterError:
+    return AdapterError(
+        "the topic's configs could not be read, so a restore would lack its cleanup policy and retention. ktui "
+        f"needs DescribeConfigs on topic {name}. To accept the loss of the configs, run `ktui topic backup`, and "
+        "then delete the topic without --backup."
+    )
 
 
 async def back_up_first(context: ApplyContext, changes: Sequence[DeleteTopic]) -> tuple[str, ...]:
@@ -142,6 +157,8 @@ async def _take_backup(
         if not result.is_complete or result.header.group_errors:
             reason = next(backup_warnings(result.header, result.trailer))
             raise AdapterError(f"{reason} The partial backup is {result.path}. {_OVERRIDE}")
+        if result.header.configs is None:
+            raise _missing_configs_error(change.name)
         await verify_backup(result.path, partial(report, "Verifying the backup of"))
         if result.unexplained_offsets and not change.assumes_compaction:
             raise AdapterError(

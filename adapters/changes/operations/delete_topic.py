@@ -274,7 +274,10 @@ def _with_backup(
 
     assert isinstance(draft.change, DeleteTopic)
     assert draft.impact is not None
-    backup, refusals = plan_backup(context, topic, directory, draft.impact.size_bytes)
+    has_configs = draft.definitions[0].overrides is not None
+    backup, refusals = plan_backup(
+        context, topic, directory, draft.impact.size_bytes, has_configs=has_configs
+    )
     return replace(
         draft,
         change=replace(draft.change, backup=backup),

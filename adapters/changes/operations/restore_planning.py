@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC
 from typing import Final
@@ -12,6 +12,7 @@ from ktui.adapters.backups.backup import backup_warnings
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import VerifiedBackup
+from ktui.adapters.changes.copied_schemas import check_restored_ids, open_registry
 from ktui.adapters.changes.dry_run import (
     ONE_PARTITION,
     is_validation_charged,
@@ -20,11 +21,13 @@ from ktui.adapters.changes.dry_run import (
 )
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.harms import HARMLESS, Findings, HarmCheck
 from ktui.adapters.changes.inherited_configs import read_new_topic_defaults
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.restores.checks import guessed_configs
 from ktui.adapters.changes.restores.consequences import (
     append_time_advice,
     group_names,
@@ -84,10 +87,7 @@ class RestorePlanner:
         backup = self._backup
         if backup.trailer.gaps and not change.allows_gaps:
             self._refuse("The backup is incomplete. To restore the records that it has, use --allow-gaps.")
-        if backup.stats.has_schema_ids:
-            self._warnings.append(
-                "Records seem to contain schema IDs, which are valid only in the source's Schema Registry."
-            )
+        findings = await self._check_schema_ids()
         topic = await self._context.admin.topic(change.topic)
         target = await (self._plan_new_topic() if topic is None else self._plan_existing_topic(topic))
         await self._check_groups()
@@ -101,6 +101,49 @@ class RestorePlanner:
             facts=(*self._backup_facts(), *self._target_facts(target), *self._group_facts()),
             warnings=tuple(self._warnings),
             refusals=tuple(self._refusals),
+            harm_checks=(HarmCheck.settled(findings),) if findings else (),
+        )
+
+    @property
+    def _is_same_cluster(self) -> bool:
+        return self._header.cluster_id == self._context.identity.cluster_id
+
+    async def _check_schema_ids(self) -> Findings:
+        """Check that another cluster's registry has the backup's schema IDs, which a restore never rewrites."""
+        stats = self._backup.stats
+        if not stats.schema_ids or (self._is_same_cluster and self._header.cluster_id is not None):
+            return HARMLESS
+        findings = HARMLESS
+        if url := self._context.target.schema_registry:
+            registry = open_registry(self._context.target, url)
+            findings = await check_restored_ids(
+                registry, self._change.topic, stats.schema_ids, has_more=stats.has_more_schema_ids
+            )
+        if not findings:
+            self._warnings.append(
+                "Records seem to contain schema IDs, which are valid only in the source's Schema Registry."
+            )
+        return findings
+
+    def _refuse_guesses(
+        self, configs: Mapping[str, str], chosen: Collection[str], *, topic_exists: bool
+    ) -> None:
+        """Refuse to let the cluster's defaults decide what is deleted, if the backup lacks the source's configs."""
+        if self._header.configs is not None or not (keys := guessed_configs(configs, chosen)):
+            return
+        settings = [f"{key}={'POLICY' if key == 'cleanup.policy' else '-1'}" for key in keys]
+        remedy = (
+            f"First run `{self._change.config_command(*settings)}`"
+            if topic_exists
+            else f"Restore with {' '.join(f'--config {setting}' for setting in settings)}"
+        )
+        hints = ["POLICY is the source's, such as delete or compact."] * ("cleanup.policy" in keys)
+        hints += ["-1 keeps all records, so use the source's limit if you know it."] * (
+            keys != ["cleanup.policy"]
+        )
+        self._refuse(
+            f"The backup lacks the topic's configs, and the cluster's default {' and '.join(keys)} could delete "
+            f"records that the source kept. {remedy}. {' '.join(hints)}"
         )
 
     async def _plan_existing_topic(self, topic: TopicDescription) -> RestoreTarget:
@@ -118,6 +161,8 @@ class RestorePlanner:
             self._warnings.append(f"{topic.name} already exists, so it keeps its replication factor.")
         if loses_append_time(change, state.configs):
             self._warnings.append(f"{topic.name} stays on {CREATE_TIME}. {append_time_advice(change)}")
+        given = {key for key, value in change.configs.items() if state.configs.get(key) == value}
+        self._refuse_guesses(state.configs, state.overrides | given, topic_exists=True)
         await self._check_configs(state.configs, topic_exists=True)
         groups = unknown_to_none(await best_effort(read_topic_groups(self._context.admin.client, topic)))
         ends = [offsets.end for offsets in state.ranges]
@@ -134,6 +179,7 @@ class RestorePlanner:
                 "before any record is written."
             )
         configs = self._overrides()
+        self._refuse_guesses({**defaults, **configs}, configs, topic_exists=False)
         # The cleanup policy and timestamp type define what the records mean, so inherited values are kept too.
         if "cleanup.policy" in source and cleanup_policies(source) != cleanup_policies(defaults):
             configs.setdefault("cleanup.policy", source["cleanup.policy"])
@@ -238,8 +284,7 @@ class RestorePlanner:
     def _backup_facts(self) -> Iterator[str]:
         header = self._header
         backup = self._backup
-        is_local = header.cluster_id == self._context.identity.cluster_id
-        cluster = "this cluster" if is_local else f"cluster {header.cluster_id or '(no ID)'}"
+        cluster = "this cluster" if self._is_same_cluster else f"cluster {header.cluster_id or '(no ID)'}"
         yield f"Backup    {header.topic} on {cluster}, {format_timestamp_ms(header.created_ms // 1000 * 1000, UTC)}"
         size = format_size(sum(backup.stats.partition_bytes))
         partitions = len(header.partitions)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.backups.batch_limits import batch_limits, find_oversized, sufficient_limit
@@ -58,6 +58,16 @@ def check_target(
         *_check_timestamps(backup, configs, now_ms),
         *_check_record_sizes(backup, configs),
     ]
+
+
+def guessed_configs(configs: Mapping[str, str], chosen: Collection[str]) -> list[str]:
+    """Return the configs by which a target deletes records, although nobody chose their values."""
+    needed = ["cleanup.policy"]
+    if "cleanup.policy" not in chosen or topic_settings(configs).has_retention is not False:
+        needed.append("retention.ms")
+        if retention_limit(configs, "retention.bytes") is not None:
+            needed.append("retention.bytes")
+    return [key for key in needed if key not in chosen]
 
 
 def _check_retention_time(
@@ -131,6 +141,8 @@ def _check_compaction(
     if backup.stats.null_keys:
         records = counted(backup.stats.null_keys, "record")
         yield Finding(f"A compacted topic would reject {records} without a key.", "cleanup.policy=delete")
+    elif backup.header.configs is None:
+        return  # The source's policy is unknown, so `guessed_configs` has made the user choose one.
     elif not topic_settings(backup.header.effective_configs).is_compacted:
         text = "The target is compacted, so Kafka would keep only the latest record of each key."
         yield Finding(text, "cleanup.policy=delete", is_blocking=not is_allowed)

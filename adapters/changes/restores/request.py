@@ -86,9 +86,9 @@ class RestoreTopic(Change):
         """The groups whose offsets are restored."""
         return tuple(self.backup.header.groups) if self.all_groups and self.backup else self.groups
 
-    def config_command(self, setting: str) -> str:
-        """Return the command that sets KEY=VALUE on the target."""
-        return format_ktui_command(("config", "set", "--topic", self.topic, setting), self.connection)
+    def config_command(self, *settings: str) -> str:
+        """Return the command that sets each KEY=VALUE on the target."""
+        return format_ktui_command(("config", "set", "--topic", self.topic, *settings), self.connection)
 
     def with_backup(self, backup: VerifiedBackup) -> RestoreTopic:
         """Complete the request from its verified file. Raises ConfigError if the file lacks a requested group."""

@@ -20,6 +20,7 @@ from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.formats import counted
 
@@ -30,6 +31,8 @@ class TopicState(NamedTuple):
     topic: TopicDescription
     configs: Mapping[str, str]
     ranges: list[OffsetRange]
+    overrides: frozenset[str] = frozenset()
+    """The configs that are set on the topic itself."""
 
 
 async def read_ranges(admin: BrokerAdmin, topic: TopicDescription) -> list[OffsetRange]:
@@ -42,7 +45,8 @@ async def read_topic_state(admin: BrokerAdmin, topic: TopicDescription) -> Topic
     """Read a topic's configs and offsets. Raises AdapterError."""
     described = await read_configs(admin, ConfigOwner.topic(topic.name))
     configs = {key: config.value for key, config in described.items() if config.value is not None}
-    return TopicState(topic, configs, await read_ranges(admin, topic))
+    overrides = frozenset(key for key, config in described.items() if config.source is ConfigSource.TOPIC)
+    return TopicState(topic, configs, await read_ranges(admin, topic), overrides)
 
 
 def unusable_reason(state: TopicState, partitions: int) -> str | None:

@@ -133,4 +133,4 @@ async def test_backup_verification_detects_schema_ids_in_avro_values_but_not_in_
     tmp_path: Path, value: bytes, has_schema_id: bool
 ) -> None:
     path = write_backup(tmp_path / "file", [stored(0, value={"base64": base64.b64encode(value).decode()})])
-    assert (await verify_backup(path)).stats.has_schema_ids is has_schema_id
+    assert bool((await verify_backup(path)).stats.schema_ids) is has_schema_id

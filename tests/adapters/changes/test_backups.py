@@ -16,6 +16,8 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError, GuardError, RequestError
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.forwarded_cluster import Forwarded
@@ -292,3 +294,29 @@ def test_topic_whose_leader_was_already_lost_in_the_plan_is_deleted(monkeypatch,
             assert "orders" not in cluster.topics
 
     run_virtual(delete(), monkeypatch)
+
+
+@pytest.mark.parametrize("when", ["plan", "backup"])
+async def test_topic_is_kept_if_its_backup_would_lack_the_configs(
+    cluster, operator_of, tmp_path, when
+) -> None:
+    cluster.create("users")[0].append([(b"k", b"v")])
+    executor = operator_of()
+    change = DeleteTopic("users", backup_directory=tmp_path)
+    plan = await executor.plan(change)
+    cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    plan = await executor.plan(change) if when == "plan" else plan
+    assert len(plan.refusals) == (when == "plan")
+    with pytest.raises(GuardError, match="needs DescribeConfigs on topic users"):
+        await executor.apply(plan, typed="users")
+    assert "users" in cluster.topics
+
+
+@pytest.mark.parametrize("code", [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.UNKNOWN_SERVER_ERROR])
+async def test_plain_backup_is_complete_without_the_configs(cluster, tmp_path, code) -> None:
+    cluster.create("users")[0].append([(b"k", b"v")])
+    cluster.reject(ApiKey.DESCRIBE_CONFIGS, code)
+    result = await back_up_by_name(
+        cluster.admin, "users", BackupOptions(tmp_path / "file", 5), lambda *_: None
+    )
+    assert (result.is_complete, result.is_in_doubt, result.header.configs) == (True, False, None)

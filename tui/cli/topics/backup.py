@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import time
 from dataclasses import replace
 from datetime import UTC
@@ -17,6 +18,7 @@ from ktui.adapters.backups.file_format import Header, Trailer
 from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.backups import back_up_by_name, last_backup, track_backup
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.harms import harm_documents
 from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 from ktui.adapters.changes.restores.request import RestoreTopic
@@ -25,7 +27,7 @@ from ktui.adapters.client.connections.guarded_profiles import with_masks
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
 from ktui.adapters.polling.scope import CHANGE
-from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
 from ktui.tui.cli.changes.change_progress import apply_with_progress, terminal_progress
 from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_notes, report_outcome
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
@@ -92,12 +94,18 @@ async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, 
 def run_restore_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui topic restore` with the parsed command-line options in `given`."""
     operation = RestoreTopicOperation()
+    confirmed = given.pop(CONFIRMED)
     change = operation.build_change(parse_field_values(operation, given))
     operation.check(change)
-    run_command(lambda: _restore(target, change, executes=given["executes"], as_json=given["as_json"]))
+    target = replace(target, schema_registry=os.environ.get("KTUI_SCHEMA_REGISTRY") or target.schema_registry)
+    run_command(
+        lambda: _restore(target, change, confirmed, executes=given["executes"], as_json=given["as_json"])
+    )
 
 
-async def _restore(target: ConnectionConfig, change: RestoreTopic, *, executes: bool, as_json: bool) -> int:
+async def _restore(
+    target: ConnectionConfig, change: RestoreTopic, confirmed: str | None, *, executes: bool, as_json: bool
+) -> int:
     with terminal_progress() as show:
         backup = await verify_backup(
             change.file, lambda done, total: show(f"Verifying: {percent(done, total)}")
@@ -119,7 +127,7 @@ async def _restore(target: ConnectionConfig, change: RestoreTopic, *, executes: 
             return ExitCode.GUARDED if is_unsafe else ExitCode.DONE
         for note in (*plan.warnings, *(refusal.message for refusal in plan.refusals[1:])):
             print_note(safe(note))
-        outcome = await apply_with_progress(executor, plan, await obtain_confirmation(plan, None))
+        outcome = await apply_with_progress(executor, plan, await obtain_confirmation(plan, confirmed))
     if as_json:
         print_change_result(_restore_json(plan, outcome), is_json=True)
     return report_outcome(outcome, (lambda _: None) if as_json else print_change_result)
@@ -153,6 +161,7 @@ def _restore_json(plan: ChangePlan, outcome: ChangeOutcome | None) -> str:
         "configs": None if create is None else dict(create.configs),
         "groups": change.selected_groups,
         "warnings": plan.warnings,
+        "harms": harm_documents(plan.harms),
         "refusals": [refusal.message for refusal in plan.refusals],
         "state": "planned" if outcome is None else outcome.state,
         "notes": () if outcome is None else outcome.notes,

@@ -254,3 +254,28 @@ async def test_preview_validates_all_partitions_unless_a_quota_applies(
     plan = await plan_restore(backup, is_preview=True)
     assert [one.partitions for one in validated_creations(stage.cluster)] == [1 if has_quota else 2]
     assert bool(plan.refusals) is not has_quota
+
+
+@pytest.mark.parametrize("exists", [False, True])
+@pytest.mark.parametrize(
+    ("configs", "missing"),
+    [
+        ({}, "cleanup.policy and retention.ms"),
+        (FOREVER, "cleanup.policy"),
+        ({"cleanup.policy": "delete"}, "retention.ms"),
+        ({"cleanup.policy": "compact,delete"}, "retention.ms"),
+        ({"cleanup.policy": "delete"} | FOREVER, None),
+        (COMPACT, None),
+    ],
+)
+async def test_backup_without_configs_needs_a_chosen_policy_and_retention(
+    stage, plan_restore, exists, configs, missing
+) -> None:
+    stage.cluster.fill(end=0)
+    if exists:
+        stage.cluster.put("copy", ((1,),))
+        stage.cluster.configs |= {"copy": dict(configs)}
+    plan = await plan_restore({"configs": None, "inherited_configs": None}, configs={} if exists else configs)
+    guesses = [each.message for each in plan.refusals if "lacks the topic's configs" in each.message]
+    assert [f"default {missing} could" in message for message in guesses] == [True] * bool(missing)
+    assert missing or not plan.refusals
