@@ -20,6 +20,7 @@ The operation's `apply` returns `ChangeEvidence`, from which only the executor d
   if it is unknown, unless it `guards_records`.
 - A predicted loss is a harm, not a warning (`harms.py`). The executor requires a typed confirmation for it, and
   measures again before sending unless a script has only just made the plan. A new harm outdates the plan.
+  A harm check reads with `read_evidence` (`harm_evidence.py`), and its result after a failed read is `Unmeasured`.
 - The guards follow the ID of the responding cluster (`adapters/client/connections/guarded_profiles.py`). Until that
   is known, a connection has the masks of all enforcing profiles. A command that reads records gets them from
   `tui/cli/guarded_clusters.py`.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Mapping
 
 from ktui.adapters.changes.optional_reads import optional_timeout_s
 from ktui.adapters.client.connections.timeouts import network_timeout
@@ -24,6 +24,15 @@ class Unread:
     def __bool__(self) -> bool:
         raise TypeError("Unread has no truth value: check `isinstance(value, Unread)` first.")
 
+    @staticmethod
+    def unreported(what: str, permission: str) -> Unread:
+        """Create the value for evidence that several reads have left out, for whichever reason."""
+        return Unread(what, permission, f"that requires a response, and {permission}")
+
+    @staticmethod
+    def from_error(error: AdapterError, what: str, permission: str) -> Unread:
+        return Unread(what, permission, None if isinstance(error, AuthorizationError) else str(error))
+
     @property
     def text(self) -> str:
         """Return a sentence that says what would settle the check."""
@@ -37,9 +46,12 @@ async def read_evidence[T](reading: Awaitable[T], what: str, permission: str) ->
     try:
         async with network_timeout(optional_timeout_s()):
             return await reading
-    except AuthorizationError:
-        return Unread(what, permission)
     except AdapterError as error:
-        return Unread(what, permission, str(error))
+        return Unread.from_error(error, what, permission)
     except TimeoutError:
         return Unread(what, permission, "no response")
+
+
+def without_unread[K, T](results: Mapping[K, T | Unread]) -> dict[K, T]:
+    """Return the results that were read. A check must account for each key that is then missing."""
+    return {key: result for key, result in results.items() if not isinstance(result, Unread)}

@@ -139,6 +139,14 @@ class BrokerAdmin:
         described = await self.client.describe_topics(names)
         return {name: topic for name, topic in described.items() if isinstance(topic, TopicDescription)}
 
+    async def existing_topics(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
+        """Describe several topics, omitting only those that do not exist. Raises the error of any other."""
+        described = await self.client.describe_topics(names)
+        for error in described.values():
+            if isinstance(error, RequestError) and error.code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+                raise error
+        return {name: topic for name, topic in described.items() if isinstance(topic, TopicDescription)}
+
     async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
         """Describe the topic on several brokers concurrently, and return the result from each one that responds."""
         return await self._with_live_brokers(partial(self._describe_on, name))

@@ -19,7 +19,7 @@ from ktui.adapters.common.request_errors import PreconditionError
 from ktui.frozen import frozen
 
 type Read[T] = Callable[[BrokerAdmin], Awaitable[T]]
-Findings = tuple[tuple[str, ...], tuple[GuardRefusal, ...]]
+Objections = tuple[tuple[str, ...], tuple[GuardRefusal, ...]]
 """Warnings and refusals. Unlike an exception, they let the user see the rest of the plan."""
 
 
@@ -31,7 +31,7 @@ class Precondition[T]:
     seen: T | Unknown
     """The value in the plan, or UNKNOWN to have the executor read it."""
     read: Read[T]
-    check: Callable[[T], Findings | None] = lambda value: None
+    check: Callable[[T], Objections | None] = lambda value: None
     is_advisory: bool = False
     """Whether the fact only informs the user's decision, and so is read again only after a prompt or a quota wait."""
     guards_records: bool = False
@@ -67,7 +67,7 @@ def unreadable_error(what: str, reason: str) -> GuardError:
     return GuardError(GuardName.OUTDATED, f"{text} Start again to review a new plan.")
 
 
-def safeguard(name: str, read: Read[Findings], *, is_advisory: bool = False) -> Precondition[Findings]:
+def safeguard(name: str, read: Read[Objections], *, is_advisory: bool = False) -> Precondition[Objections]:
     """Require that a check finds no reason to refuse."""
     return Precondition(name, UNKNOWN, read, lambda findings: findings, is_advisory)
 

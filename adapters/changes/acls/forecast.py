@@ -7,6 +7,7 @@ evidence that it is true. Only super users could do that otherwise.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.acls.evaluate import OPERATIONS, AccessDecision, evaluate_access
@@ -31,10 +32,20 @@ from ktui.adapters.changes.acls.authorizer import (
 from ktui.adapters.changes.acls.entries import describe_acl_resource, fetch_current_acls, uncovered_acls
 from ktui.adapters.changes.acls.lockouts import ClusterAclChange
 from ktui.adapters.changes.acls.usage import Usage, used_groups, used_topics, used_transactional_ids
-from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
+from ktui.adapters.changes.harms import (
+    HARMLESS,
+    Findings,
+    Harm,
+    HarmCheck,
+    HarmKind,
+    IfUnmeasured,
+    Unmeasured,
+    harms_to_confirm,
+    unconfirmed_harms,
+)
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.concurrency import gather_all, gather_pair
@@ -50,6 +61,8 @@ _CLIENT_OPERATIONS: Final[Mapping[str, Sequence[AclOperation]]] = {
 """If ACLs allow everyone these operations, clients do not notice whether the resource has ACLs."""
 _HIDDEN_BY_ACLS: Final = (ResourceKind.TOPIC, ResourceKind.TRANSACTIONAL_ID)
 """Groups are not among these, because Describe on Cluster lists them all."""
+_SETTINGS: Final = ("the authorizer's settings", "DescribeConfigs on Cluster")
+_USAGE: Final = ("which resources are in use", "Describe on Cluster and on the resources")
 _MEASURABLE: Final = (ResourceKind.TOPIC, ResourceKind.GROUP, ResourceKind.TRANSACTIONAL_ID)
 
 
@@ -57,9 +70,9 @@ _MEASURABLE: Final = (ResourceKind.TOPIC, ResourceKind.GROUP, ResourceKind.TRANS
 class AclForecast:
     """The predicted effects of an ACL change."""
 
-    harms: tuple[Harm, ...] = ()
+    findings: Findings = HARMLESS
     warnings: tuple[str, ...] = ()
-    """The effects that could not be measured."""
+    """The effects that are possible, although the evidence shows no harm."""
     is_undo_harmful: bool = False
     """Whether the undo may change everyone's access, so that its command has to confirm that."""
 
@@ -79,11 +92,11 @@ async def forecast_acl_change(
         change = _Change(acls, after, created or deleted, is_creation=bool(created))
         return await _forecast(admin, change, context.principal, context.identity.brokers)
 
-    async def measure(admin: BrokerAdmin) -> tuple[Harm, ...]:
-        return (await forecast(admin, await fetch_current_acls(admin))).harms
+    async def measure(admin: BrokerAdmin) -> Findings:
+        return (await forecast(admin, await fetch_current_acls(admin))).findings
 
     found = await forecast(context.admin, existing)
-    return found, HarmCheck(found.harms, measure)
+    return found, HarmCheck(found.findings, measure)
 
 
 @frozen
@@ -98,6 +111,11 @@ class _Change:
     @property
     def fewer(self) -> Sequence[AclEntry]:
         return self.before if self.is_creation else self.after
+
+    @property
+    def effect(self) -> str:
+        """Return what a first or last ACL does on an open cluster, as a clause that a resource completes."""
+        return "clients without ACLs lose access to" if self.is_creation else "everyone gains access to"
 
     @property
     def touches_cluster(self) -> bool:
@@ -136,45 +154,90 @@ async def _forecast(
     edges = uncovered_acls(change.entries, change.fewer)
     if not edges and not change.touches_cluster:
         return AclForecast()
-    authorizer, usage = await _investigate(admin, change, edges, caller, brokers)
+    authorizer, unread_settings, usage = await _investigate(admin, change, edges, caller, brokers)
     unguarded = [
         name for kind, used in usage.items() for name in _without_acls(kind, used.names, change.before)
     ]
     seems_open = bool(unguarded) if authorizer.allows_everyone is None else authorizer.allows_everyone
-    harms: list[Harm] = []
+    lacks_witness = not seems_open and authorizer.allows_everyone is None
+    may_be_open = lacks_witness and not all(used.is_complete for used in usage.values())
+    unread = _why_incomplete(usage.values())
+    findings: list[Harm | Unmeasured] = []
     warnings: list[str] = []
     if change.touches_cluster:
         cluster = ClusterAclChange(
             _on_cluster(change.before), _on_cluster(change.after), authorizer, seems_open
         )
-        harms += cluster.harms()
-        warnings += cluster.warnings()
+        findings += _lockouts(cluster, unread if may_be_open else None, unread_settings)
+        warnings += () if findings else cluster.warnings()
     if authorizer.allows_everyone is False:
-        return AclForecast(tuple(harms), tuple(warnings))
-    unmeasured = []
+        return AclForecast(tuple(findings), tuple(warnings))
+    unproven = []
     for entry in edges:
         used = (
             Usage((CLUSTER_NAME,), True)
             if entry.kind == ResourceKind.CLUSTER
-            else usage.get(entry.kind, Usage())
+            else usage.get(entry.kind, Usage(is_complete=entry.kind not in _MEASURABLE))
         )
         names = change.switched(entry, used.names) if used.names else []
+        is_hidden = _is_hidden(change, entry, authorizer)
         if names and seems_open:
-            harms.append(_access_harm(change, entry, names, authorizer, unguarded))
-        elif authorizer.allows_everyone and _is_hidden(change, entry, authorizer):
+            findings.append(_access_harm(change, entry, names, authorizer, unguarded))
+        elif authorizer.allows_everyone and is_hidden:
             # An ACL that hides a resource from the caller is itself evidence that it protects something.
-            harms.append(_access_harm(change, entry, (), authorizer, unguarded))
-        elif names or not used.is_complete or _is_hidden(change, entry, authorizer):
-            unmeasured.append(describe_acl_resource(entry))
-    if unmeasured:
-        effect = "clients without ACLs lose access to" if change.is_creation else "everyone gains access to"
+            findings.append(_access_harm(change, entry, (), authorizer, unguarded))
+        elif not used.is_complete or (may_be_open and (names or is_hidden)):
+            findings.append(Unmeasured(_possible_harm(change, entry), unread, IfUnmeasured.CONFIRM))
+        elif names or is_hidden or entry.kind not in (*_MEASURABLE, ResourceKind.CLUSTER):
+            unproven.append(describe_acl_resource(entry))
+        elif change.is_creation and (idle := change.switched(entry, used.idle_groups)):
+            warnings.append(_idle_group_warning(idle, authorizer))
+    if unproven:
         warnings.append(
-            f"The effect could not be measured. If {ALLOW_EVERYONE} is true, {effect} {first_few(unmeasured, 5)}."
+            f"The effect could not be measured. If {ALLOW_EVERYONE} is true, {change.effect} {first_few(unproven, 5)}."
         )
-    is_switched = any(harm.kind in (HarmKind.CUT_OFF_CLIENTS, HarmKind.OPEN_ACCESS) for harm in harms)
+    kinds = {harm.kind for harm in harms_to_confirm(findings)}
+    is_switched = not kinds.isdisjoint((HarmKind.CUT_OFF_CLIENTS, HarmKind.OPEN_ACCESS))
     # A first ACL can hide even an unused resource from the caller, whose undo then cannot be measured.
     may_hide = bool(edges and change.is_creation and authorizer.allows_everyone)
-    return AclForecast(tuple(harms), tuple(warnings), is_undo_harmful=is_switched or may_hide)
+    return AclForecast(tuple(findings), tuple(warnings), is_undo_harmful=is_switched or may_hide)
+
+
+def _why_incomplete(usages: Iterable[Usage]) -> Unread:
+    for limit in (one.limit for one in usages if one.limit is not None):
+        return Unread(*_USAGE, f"it checks at most {limit:,} topics")
+    return Unread.unreported(*_USAGE)
+
+
+def _lockouts(
+    cluster: ClusterAclChange, unread_usage: Unread | None, unread_settings: Unread | None
+) -> Findings:
+    """Return the lockouts, and those that the missing evidence would have had to rule out."""
+    findings: Findings = tuple(cluster.harms())
+    for unread, harms in (
+        (unread_usage, replace(cluster, seems_open=True).harms()),
+        (unread_settings, cluster.unproven_harms()),
+    ):
+        if unread is not None:
+            possible = unconfirmed_harms(harms, harms_to_confirm(findings))
+            findings += tuple(Unmeasured(harm, unread, IfUnmeasured.CONFIRM) for harm in possible)
+    return findings
+
+
+def _possible_harm(change: _Change, entry: AclEntry) -> Harm:
+    resource = describe_acl_resource(entry)
+    kind = HarmKind.CUT_OFF_CLIENTS if change.is_creation else HarmKind.OPEN_ACCESS
+    return Harm(
+        kind, f"If {ALLOW_EVERYONE} is true, {change.effect} {resource}, which may be in use.", resource
+    )
+
+
+def _idle_group_warning(names: Sequence[str], authorizer: Authorizer) -> str:
+    condition = "" if authorizer.allows_everyone else f", if {ALLOW_EVERYONE} is true"
+    return (
+        f"Groups with offsets but no members: {first_few(names, 3)}. A scheduled job, or a consumer such as Flink, "
+        f"loses access unless it has an ACL{condition}."
+    )
 
 
 def _is_hidden(change: _Change, entry: AclEntry, authorizer: Authorizer) -> bool:
@@ -216,27 +279,35 @@ async def _investigate(
     edges: Sequence[AclEntry],
     caller: str | None,
     brokers: Mapping[int, str],
-) -> tuple[Authorizer, dict[str, Usage]]:
-    """Read the evidence in at most three round trips, and stop as soon as the change is known to be harmless."""
+) -> tuple[Authorizer, Unread | None, dict[str, Usage]]:
+    """Read the evidence in at most three round trips, and stop as soon as the change is known to be harmless.
 
-    async def read_settings() -> AuthorizerSettings:
-        found = unknown_to_none(await best_effort(fetch_settings(admin, brokers))) if brokers else None
-        return found or AuthorizerSettings()
+    Returns what is proven, why the brokers' settings are missing if they are, and the resources in use.
+    """
+
+    async def read_settings() -> AuthorizerSettings | Unread:
+        if not brokers:
+            return Unread.unreported(*_SETTINGS)
+        return await read_evidence(fetch_settings(admin, brokers), *_SETTINGS)
 
     async def observe(reading: Awaitable[list[Observation]]) -> list[Observation]:
-        return unknown_to_none(await best_effort(reading)) or []
+        # Without an observation, less is proven, and so fewer changes are harmless.
+        found = await read_evidence(reading, "your own access", "Describe on Cluster")
+        return [] if isinstance(found, Unread) else found
 
-    settings, seen = await gather_pair(read_settings(), observe(observe_cluster(admin)))
+    found, seen = await gather_pair(read_settings(), observe(observe_cluster(admin)))
+    unread = found if isinstance(found, Unread) else None
+    settings = AuthorizerSettings() if isinstance(found, Unread) else found
     authorizer = infer_authorizer(settings, seen, change.before, caller)
     if authorizer.allows_everyone is False:
         if not change.touches_cluster or not _on_cluster(change.before):
-            return authorizer, {}
+            return authorizer, unread, {}
         edges = ()
     on_topics, usage = await gather_pair(
         observe(observe_topics(admin, change.before, caller)),
         _read_usage(admin, change, edges, authorizer, brokers),
     )
-    return infer_authorizer(settings, (*seen, *on_topics), change.before, caller), usage
+    return infer_authorizer(settings, (*seen, *on_topics), change.before, caller), unread, usage
 
 
 async def _read_usage(
@@ -267,7 +338,8 @@ async def _read_usage(
             one.pattern == AclPatternType.PREFIXED or one.name == ANY_NAME for one in on_topics
         ):
             named = None
-        return unknown_to_none(await best_effort(used_topics(admin, named, select))) or Usage()
+        found = await read_evidence(used_topics(admin, named, select), "the topics", "Describe on the topics")
+        return Usage(is_complete=False) if isinstance(found, Unread) else found
 
     if needs_witness:
         kinds |= {ResourceKind.TOPIC, ResourceKind.GROUP}

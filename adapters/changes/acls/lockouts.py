@@ -38,6 +38,15 @@ class ClusterAclChange:
         if message := self._caller_lockout():
             yield Harm(HarmKind.LOCK_OUT_YOURSELF, message)
 
+    def unproven_harms(self) -> Iterator[Harm]:
+        """Yield the lockout that only the brokers' settings could rule out: nobody else keeps ClusterAction."""
+        if self.before and self._may_affect_brokers() and not self._has_broker_grant(self.after):
+            text = (
+                f"No ACL grants the brokers ClusterAction on Cluster any more. Unless they are super users, they "
+                f"{_BROKER_EFFECT}."
+            )
+            yield Harm(HarmKind.LOCK_OUT_BROKERS, text)
+
     def warnings(self) -> Iterator[str]:
         """Warn if ClusterAction is revoked, but nothing shows that the brokers depend on it."""
         if self._may_affect_brokers() and not self._broker_lockout():

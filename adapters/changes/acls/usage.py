@@ -32,6 +32,10 @@ class Usage:
     names: tuple[str, ...] = ()
     is_complete: bool = False
     """Whether all the other resources that were asked about are known to be unused."""
+    idle_groups: tuple[str, ...] = ()
+    """The groups without members. Kafka keeps such a group only while it has offsets."""
+    limit: int | None = None
+    """The number of resources that were checked, if there are more."""
 
 
 async def used_topics(
@@ -48,7 +52,8 @@ async def used_topics(
     ranges = known_values(await admin.client.offset_ranges(led, LeaderMap(topics))) if led else {}
     written = {name for (name, _), offsets in ranges.items() if offsets.end > 0}
     is_complete = len(topics) == len(selected) and len(ranges) == sum(len(one.partitions) for one in topics)
-    return Usage(tuple(sorted(written)), is_complete)
+    limit = _MAX_TOPICS if len(selected) > _MAX_TOPICS else None
+    return Usage(tuple(sorted(written)), is_complete, limit=limit)
 
 
 async def used_groups(admin: BrokerAdmin, brokers: Iterable[int]) -> Usage:
@@ -56,7 +61,8 @@ async def used_groups(admin: BrokerAdmin, brokers: Iterable[int]) -> Usage:
     directory = GroupDirectory(admin.client, brokers, broker_timeout_s=optional_timeout_s())
     listed = await directory.read()
     active = (name for name, group in listed.groups.items() if group.state not in _IDLE_STATES)
-    return Usage(tuple(active), is_complete=not (listed.errors or listed.unloaded))
+    idle = (name for name, group in listed.groups.items() if group.state == "Empty")
+    return Usage(tuple(active), not (listed.errors or listed.unloaded), tuple(idle))
 
 
 async def used_transactional_ids(admin: BrokerAdmin, brokers: Iterable[int]) -> Usage:

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 
 from ktui.adapters.changes.configs.state import Configs, ConfigState
 from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.size_bound import MAX_MESSAGE_BYTES
 from ktui.adapters.changes.topics.config_risks import config_warnings
 from ktui.adapters.changes.topics.configs import ALL_BROKERS
 from ktui.adapters.client.protocol.topic_settings import TIERING_NAMES
@@ -74,7 +75,9 @@ async def read_effects(context: PlanContext, state: ConfigState) -> list[TopicEf
         return []
     client = context.admin.client
     topics = await context.admin.describe_topics(sorted(await client.topic_names()))
-    keys = sorted({*changes, "cleanup.policy", "retention.ms", "retention.bytes", *TIERING_NAMES})
+    keys = sorted(
+        {*changes, "cleanup.policy", "retention.ms", "retention.bytes", MAX_MESSAGE_BYTES, *TIERING_NAMES}
+    )
     defaults = default_transitions(state)
     effects = []
     for name, result in (await client.configs_of_topics(list(topics), keys)).items():

@@ -7,14 +7,25 @@ from typing import Any
 
 from ktui.adapters.changes.configs.broker_names import unknown_key_harms
 from ktui.adapters.changes.configs.effects import TopicEffect, read_effects
-from ktui.adapters.changes.configs.record_harms import MAX_NAMED_TOPICS, read_losses
+from ktui.adapters.changes.configs.record_harms import MAX_NAMED_TOPICS, losses_of_any_topic, read_losses
 from ktui.adapters.changes.configs.retention import TopicLoss
 from ktui.adapters.changes.configs.service_harms import client_harms, topic_harms
 from ktui.adapters.changes.configs.state import ConfigState
+from ktui.adapters.changes.configs.unseen_harms import (
+    find_unseen_topics,
+    harms_to_any_topic,
+    unread_config_harms,
+)
 from ktui.adapters.changes.groups.readers import read_record_use
-from ktui.adapters.changes.harms import Harm
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
+from ktui.adapters.changes.harms import (
+    Findings,
+    IfUnmeasured,
+    Unmeasured,
+    harms_to_confirm,
+    unconfirmed_harms,
+)
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.preconditions import Precondition
 from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.common.concurrency import gather_all
@@ -28,17 +39,33 @@ class Forecast:
     effects: Sequence[TopicEffect] | None
     """None if the topics that inherit the change could not be read."""
     losses: Sequence[TopicLoss]
-    harms: tuple[Harm, ...]
+    findings: Findings
 
 
 async def read_forecast(context: PlanContext, state: ConfigState) -> Forecast:
-    effects = unknown_to_none(await best_effort(read_effects(context, state)))
+    read = await read_evidence(
+        read_effects(context, state),
+        "the topics that inherit it",
+        "Describe and DescribeConfigs on the topics",
+    )
+    effects = [] if isinstance(read, Unread) else read
     of_records, losses = await read_losses(context, state, effects)
     is_min_isr_strict = has_strict_min_isr(context.identity.release)
-    of_topics = topic_harms(state, effects or (), is_min_isr_strict=is_min_isr_strict)
-    return Forecast(
-        effects, losses, (*of_records, *of_topics, *client_harms(state), *unknown_key_harms(state))
+    of_topics = list(topic_harms(state, effects, is_min_isr_strict=is_min_isr_strict))
+    found: Findings = (
+        *of_records,
+        *of_topics,
+        *client_harms(state),
+        *unknown_key_harms(state),
+        *unread_config_harms(state, effects, of_topics),
     )
+    # A harm that the user has to confirm anyway is not worth listing every replica of the cluster.
+    possible = unconfirmed_harms(
+        (*losses_of_any_topic(state), *harms_to_any_topic(state)), harms_to_confirm(found)
+    )
+    if possible and (unseen := await find_unseen_topics(context.admin, state, read)) is not None:
+        found += tuple(Unmeasured(harm, unseen, IfUnmeasured.CONFIRM) for harm in possible)
+    return Forecast(None if isinstance(read, Unread) else read, losses, found)
 
 
 async def read_unread(

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.changes.concurrent_reads import best_effort_each
 from ktui.adapters.changes.configs.effects import (
     TopicEffect,
     Transition,
@@ -21,12 +20,11 @@ from ktui.adapters.changes.configs.retention import (
 )
 from ktui.adapters.changes.configs.state import ConfigState
 from ktui.adapters.changes.guard import ChangeGuard
-from ktui.adapters.changes.harms import Harm, HarmKind
+from ktui.adapters.changes.harm_evidence import Unread
+from ktui.adapters.changes.harms import Findings, Harm, HarmKind, IfUnmeasured, Unmeasured
 from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.size_bound import MAX_MESSAGE_BYTES
 from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.requests.log_dirs import describe_log_dirs
-from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.formats import counted, first_few, format_size
 from ktui.adapters.parsing.duration_text import format_exact_duration
 
@@ -34,15 +32,12 @@ MAX_NAMED_TOPICS: Final = 5
 
 
 async def read_losses(
-    context: PlanContext, state: ConfigState, effects: Sequence[TopicEffect] | None
-) -> tuple[list[Harm], list[TopicLoss]]:
-    """Return the harms of a lower retention or of compaction, and the losses with the largest first.
-
-    `effects` is None if the topics that inherit the change are unknown.
-    """
+    context: PlanContext, state: ConfigState, effects: Sequence[TopicEffect]
+) -> tuple[Findings, list[TopicLoss]]:
+    """Return the harms of a lower retention or of compaction, and the losses with the largest first."""
     reduced = [
-        ReducedTopic(effect.topic, reduction)
-        for effect in effects or ()
+        ReducedTopic(effect.topic, reduction, _max_message_bytes(effect))
+        for effect in effects
         if (reduction := find_reduction(effect.transitions))
     ]
     guard = ChangeGuard.from_config(context.target)
@@ -50,12 +45,19 @@ async def read_losses(
     reduced.sort(key=lambda one: guard.protecting_pattern(one.topic.name) is None)
     losses = await count_losses(context.admin.client, reduced) if reduced else []
     losses.sort(key=lambda loss: -loss.records)
-    harms = [*_loss_harms(state, losses), *_limit_harms(state, reduced)]
-    if not harms and (reason := await _why_topics_are_unknown(context, state, effects)):
-        harms.append(
-            _harm(state, f"The records that this default deletes cannot be counted, because {reason}.")
-        )
-    return harms, losses
+    return (*_loss_harms(state, losses), *_limit_harms(state, reduced)), losses
+
+
+def _max_message_bytes(effect: TopicEffect) -> str | None:
+    config = (effect.configs or {}).get(MAX_MESSAGE_BYTES)
+    return None if config is None else config.value
+
+
+def losses_of_any_topic(state: ConfigState) -> list[Harm]:
+    """Return the harm that a lower default can do to a topic that is not visible."""
+    if _default_reduction(state) is None:
+        return []
+    return [_harm(state, "The records that this default deletes cannot be counted.")]
 
 
 def _harm(state: ConfigState, text: str, topics: Sequence[str] = ()) -> Harm:
@@ -66,7 +68,7 @@ def name_topics(names: Sequence[str]) -> str:
     return first_few(names, MAX_NAMED_TOPICS)
 
 
-def _loss_harms(state: ConfigState, losses: Sequence[TopicLoss]) -> Iterator[Harm]:
+def _loss_harms(state: ConfigState, losses: Sequence[TopicLoss]) -> Iterator[Harm | Unmeasured]:
     if names := [loss.topic.name for loss in losses if loss.deleted]:
         sizes = [loss.deleted_bytes for loss in losses if loss.deleted_bytes is not None]
         size = f" (about {format_size(sum(sizes))})" if len(sizes) == len(losses) else ""
@@ -80,15 +82,19 @@ def _loss_harms(state: ConfigState, losses: Sequence[TopicLoss]) -> Iterator[Har
     if names := [loss.topic.name for loss in losses if loss.uncounted]:
         count = sum(loss.uncounted for loss in losses)
         text = f"The new retention may permanently delete records in {counted(count, 'partition')}"
-        yield _harm(state, f"{text} of {name_topics(names)}. {_why_uncounted(losses)}.", names)
+        possible = _harm(state, f"{text} of {name_topics(names)}.", names)
+        yield Unmeasured(possible, _why_uncounted(losses), IfUnmeasured.CONFIRM)
 
 
-def _why_uncounted(losses: Sequence[TopicLoss]) -> str:
+def _why_uncounted(losses: Sequence[TopicLoss]) -> Unread:
     if sum(len(loss.topic.partitions) for loss in losses) > MAX_COUNTED_PARTITIONS:
-        return f"ktui counts at most {MAX_COUNTED_PARTITIONS:,} partitions"
+        cause = f"it counts at most {MAX_COUNTED_PARTITIONS:,} partitions"
+        return Unread("their offsets", "Describe on the topics", cause)
     if all(loss.lacks_sizes for loss in losses if loss.uncounted):
-        return "Their size could not be read, which requires Describe on Cluster"
-    return "The new limit, their offsets or their size could not be read"
+        return Unread.unreported("their size", "Describe on Cluster")
+    return Unread.unreported(
+        "the new limit, their offsets or their size", "Describe and DescribeConfigs on Cluster"
+    )
 
 
 def _limit_harms(state: ConfigState, reduced: Sequence[ReducedTopic]) -> Iterator[Harm]:
@@ -109,25 +115,3 @@ def _default_reduction(state: ConfigState) -> Reduction | None:
     """Return what a broker change does to a topic without overrides."""
     transitions = list(default_transitions(state).values())
     return find_reduction(transitions or [Transition({}, inherited_changes(state))])
-
-
-async def _why_topics_are_unknown(
-    context: PlanContext, state: ConfigState, effects: Sequence[TopicEffect] | None
-) -> str | None:
-    """Return why a lower default may delete records in other topics than those of the effects, or else None."""
-    if _default_reduction(state) is None:
-        return None
-    if effects is None:
-        return "the topics that inherit it could not be read"
-    seen = {effect.topic.name for effect in effects}
-
-    async def hidden_topics(broker: int) -> bool:
-        # Metadata silently omits the topics that the principal may not describe, but their replicas are listed.
-        try:
-            dirs = await context.admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
-        except AuthorizationError:
-            return True
-        return any(name not in seen and any(sizes.values()) for name, sizes in dirs.replica_bytes.items())
-
-    found = await best_effort_each(hidden_topics, state.brokers)
-    return "ACLs may hide topics that inherit it" if any(one is True for one in found) else None

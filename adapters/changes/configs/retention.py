@@ -14,6 +14,7 @@ from typing import Final
 from ktui.adapters.changes.configs.reductions import Reduction
 from ktui.adapters.changes.leader_sizes import fetch_leader_sizes
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.size_bound import size_bound
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.time_lookup.lookup import TimeLookup
@@ -33,6 +34,7 @@ _Numbers = Mapping[TopicPartition, int]
 class ReducedTopic:
     topic: TopicDescription
     reduction: Reduction
+    max_message_bytes: str | None = None
 
 
 @mutable
@@ -89,7 +91,13 @@ async def count_losses(client: KafkaClient, reduced: Sequence[ReducedTopic]) -> 
                 size = (
                     None if one.reduction.is_tiered else sizes.get(key)
                 )  # Brokers report only the local size.
-                log = _Log(filled[key], size, old_starts.get(key), starts.get(key))
+                log = _Log(
+                    filled[key],
+                    size,
+                    size_bound(filled[key], one.max_message_bytes),
+                    old_starts.get(key),
+                    starts.get(key),
+                )
                 _add_partition(loss, key[1], one.reduction, log)
             elif key not in ranges:
                 loss.uncounted += 1
@@ -104,12 +112,22 @@ class _Log:
 
     offsets: OffsetRange
     size: int | None
+    size_bound: int | None
     old_start: int | None
     new_start: int | None
 
     @property
     def count(self) -> int:
         return self.offsets.end - self.offsets.first
+
+    def surely_fits(self, limit: int | None) -> bool:
+        """Return whether a size limit keeps every record of a partition whose size is unknown."""
+        return (
+            self.size is None
+            and limit is not None
+            and self.size_bound is not None
+            and self.size_bound <= limit
+        )
 
     def first_within(self, limit: float) -> int:
         """Return the first offset that a size limit keeps."""
@@ -124,7 +142,7 @@ def _add_partition(loss: TopicLoss, index: int, reduction: Reduction, log: _Log)
     old_start = log.offsets.first if log.old_start is None else log.old_start
     new_start = log.offsets.first if log.new_start is None else log.new_start
     is_unknown = reduction.time is not None and log.new_start is None
-    if reduction.size is not None:
+    if reduction.size is not None and not log.surely_fits(reduction.size.new):
         if reduction.size.new is None or log.size is None:
             is_unknown = True
             loss.lacks_sizes |= log.size is None and not reduction.is_tiered

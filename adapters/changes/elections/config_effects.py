@@ -14,7 +14,7 @@ from typing import Final
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
-from ktui.adapters.changes.preconditions import Findings
+from ktui.adapters.changes.preconditions import Objections
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey, supports
@@ -43,7 +43,7 @@ _UNCHECKED: Final = (
 _Candidates = Mapping[TopicPartition, ElrPartition]
 
 
-async def check_min_isr_write(admin: BrokerAdmin, owner: ConfigOwner, *, is_overridden: bool) -> Findings:
+async def check_min_isr_write(admin: BrokerAdmin, owner: ConfigOwner, *, is_overridden: bool) -> Objections:
     """Return the warnings about erased eligibility, and a refusal if an offline partition depends on it."""
     try:
         degraded = await read_degraded(admin, owner)
@@ -86,7 +86,7 @@ async def read_degraded(admin: BrokerAdmin, owner: ConfigOwner) -> dict[TopicPar
     names = [owner.name] if is_topic else await admin.client.topic_names(only_degraded=True)
     return {
         (name, row.index): row
-        for name, topic in (await admin.describe_topics(names)).items()
+        for name, topic in (await admin.existing_topics(names)).items()
         for row in topic.partitions
         if row.leader < 0 or len(row.isr) < len(row.replicas)
     }

@@ -32,10 +32,15 @@ from ktui.adapters.changes.harms import (
 )
 from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION, BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
-from ktui.adapters.changes.reassignments.moving_topic import read_reassignments
+from ktui.adapters.changes.reassignments.moving_topic import (
+    LIST_PERMISSION,
+    RUNNING,
+    looks_moving,
+    read_reassignments,
+)
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import require_topic, same_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
@@ -54,6 +59,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.create_partitions import create_partitions
+from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import TopicSettings
@@ -204,7 +210,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             ),
             impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
-            preconditions=_not_moving(context, change, is_moving=is_moving),
+            preconditions=_not_moving(context, change, _is_moving(context, topic, moves)),
             harm_checks=(HarmCheck(harms, measure),),
         )
 
@@ -268,8 +274,10 @@ async def _read_harms(admin: BrokerAdmin, topic: TopicDescription) -> Findings:
         policy = configs[_POLICY].value if _POLICY in configs else None
         if not TopicSettings(cleanup_policy=policy).is_compacted:
             return HARMLESS
-    ranges = unknown_to_none(await best_effort(fetch_offset_ranges(admin, topic))) or {}
-    count = total_offset_span(topic, ranges)
+    ranges = await read_evidence(
+        fetch_offset_ranges(admin, topic), f"the offsets of {name}", f"Describe on topic {name}"
+    )
+    count = None if isinstance(ranges, Unread) else total_offset_span(topic, ranges)
     if count == 0:
         return HARMLESS
     records = "records that could not be counted" if count is None else f"up to {counted(count, 'record')}"
@@ -287,25 +295,40 @@ def _copies_replica_count(context: PlanContext, change: AddPartitions) -> bool:
     return context.identity.mode is not Mode.ZOOKEEPER and not change.assignment
 
 
-def _not_moving(context: PlanContext, change: AddPartitions, *, is_moving: bool) -> Preconditions:
+def _is_moving(
+    context: PlanContext, topic: TopicDescription, moves: dict[int, Reassignment] | Unknown
+) -> bool | None:
+    """Return whether the topic is being reassigned, or None if it looks so but reassignments cannot be listed."""
+    if moves is UNKNOWN:
+        return None if looks_moving(topic, context.identity.brokers) else False
+    return bool(moves)
+
+
+def _not_moving(context: PlanContext, change: AddPartitions, is_moving: bool | None) -> Preconditions:
     """Require that no reassignment inflates the replica count."""
     if not _copies_replica_count(context, change) or change.ignores_reassignment:
         return ()
 
-    async def read(admin: BrokerAdmin) -> bool:
+    async def read(admin: BrokerAdmin) -> bool | None:
         topic = await require_topic(admin, change.topic)
-        return bool(unknown_to_none(await read_reassignments(admin, topic, context.target.timeout_s)))
+        return _is_moving(context, topic, await read_reassignments(admin, topic, context.target.timeout_s))
 
-    refusal = GuardRefusal(
-        GuardName.REASSIGNMENT,
-        f"{change.topic} was not changed, because it is being reassigned. Wait until the reassignment ends, or accept "
-        f"extra replicas by running the change as a command with {_IGNORE_REASSIGNMENT.option}.",
-    )
-    return (
-        Precondition(
-            "reassignment", is_moving, read, lambda now: ((), (refusal,)) if now else None, is_advisory=True
-        ),
-    )
+    def check(now: bool | None) -> tuple[tuple[()], tuple[GuardRefusal]] | None:
+        if now is False:
+            return None
+        reason = (
+            "it is being reassigned. Wait until the reassignment ends"
+            if now
+            else f"a reassignment may be running. {Unread.unreported(RUNNING, LIST_PERMISSION).text} Wait until all "
+            "replicas are in sync"
+        )
+        text = (
+            f"{change.topic} was not changed, because {reason}, or accept extra replicas by running the change as a "
+            f"command with {_IGNORE_REASSIGNMENT.option}."
+        )
+        return (), (GuardRefusal(GuardName.REASSIGNMENT, text),)
+
+    return (Precondition("reassignment", is_moving, read, check, is_advisory=True),)
 
 
 def _replica_warnings(context: PlanContext, topic: TopicDescription, *, is_moving: bool) -> tuple[str, ...]:

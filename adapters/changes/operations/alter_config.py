@@ -28,7 +28,7 @@ from ktui.adapters.changes.elections.config_effects import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.groups.config_warnings import group_config_warnings
-from ktui.adapters.changes.harms import Harm, HarmCheck
+from ktui.adapters.changes.harms import Findings, HarmCheck
 from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
@@ -258,7 +258,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         receiver=_receiver(change),
         impact=_impact(state.topic),
         preconditions=(*_configs_as_planned(change, known, risks), *no_new_readers),
-        harm_checks=() if is_group else (HarmCheck(forecast.harms, partial(_measure, context, change)),),
+        harm_checks=() if is_group else (HarmCheck(forecast.findings, partial(_measure, context, change)),),
     )
     return await AlterConfigOperation().checked(context, draft), _inverse_change(change, state.current)
 
@@ -267,9 +267,9 @@ async def _read_state(context: PlanContext, change: AlterConfig) -> ConfigState:
     return await read_config_state(context, change.owner, change.sets, change.deletes, change.topic_id)
 
 
-async def _measure(context: PlanContext, change: AlterConfig, admin: BrokerAdmin) -> Sequence[Harm]:
+async def _measure(context: PlanContext, change: AlterConfig, admin: BrokerAdmin) -> Findings:
     context = replace(context, admin=admin)
-    return (await read_forecast(context, await _read_state(context, change))).harms
+    return (await read_forecast(context, await _read_state(context, change))).findings
 
 
 def _impact(topic: TopicDescription | None) -> TopicImpact | None:

@@ -17,7 +17,7 @@ from ktui.adapters.changes.guard import ChangeGuard, GuardName, GuardRefusal
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.preconditions import Findings, Precondition, Preconditions, safeguard
+from ktui.adapters.changes.preconditions import Objections, Precondition, Preconditions, safeguard
 from ktui.adapters.changes.reassignments.balance_operation import (
     BALANCE_PERMISSIONS,
     UNDO,
@@ -177,7 +177,7 @@ async def _plan_placement(context: PlanContext, change: BalanceDisks) -> Placeme
     return result
 
 
-async def _check_unfinished_run(change: BalanceDisks) -> Findings:
+async def _check_unfinished_run(change: BalanceDisks) -> Objections:
     """Refuse a second balance if the cluster has an unfinished one."""
     assert change.journal is not None
     other = await asyncio.to_thread(find_journal, change.journal.state_directory, change.journal.cluster_id)

@@ -7,10 +7,18 @@ from functools import partial
 
 from ktui.adapters.changes.change import Change, DocumentedChange, PermissionRequirement
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.harms import Harm, HarmCheck
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
+from ktui.adapters.changes.harms import (
+    HARMLESS,
+    Findings,
+    Harm,
+    HarmCheck,
+    HarmKind,
+    IfUnmeasured,
+    Unmeasured,
+)
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.reassignments.balance_operation import (
     BALANCE_PERMISSIONS,
@@ -22,7 +30,7 @@ from ktui.adapters.changes.reassignments.balance_operation import (
 from ktui.adapters.changes.reassignments.batched.abandon import abandon_moves
 from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
 from ktui.adapters.changes.reassignments.move_harms import stopped_write_harms
-from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.moving_topic import read_running
 from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import Move
@@ -97,17 +105,27 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
         return await abandon_moves(context, change.journal)
 
 
-async def _measure_harms(context: PlanContext, journal: MoveJournal, admin: BrokerAdmin) -> tuple[Harm, ...]:
-    """Return the harms of cancelling the moves that are running now. The journal may be behind the cluster."""
-    running = unknown_to_none(await best_effort(fetch_reassignments(admin, context.target.timeout_s))) or {}
+async def _measure_harms(context: PlanContext, journal: MoveJournal, admin: BrokerAdmin) -> Findings:
+    """Check the cancellation of the moves that are running now. The journal may be behind the cluster."""
+    if not journal.remaining:
+        return HARMLESS
+    running = await read_running(admin, context.target.timeout_s)
+    if isinstance(running, Unread):
+        return _unmeasured(running)
     own = {move.partition: running[move.partition] for move in journal.remaining if move.partition in running}
     if not own:
-        return ()
-    topics = (
-        unknown_to_none(await best_effort(admin.describe_topics(sorted({name for name, _ in own})))) or {}
-    )
+        return HARMLESS
+    reading = admin.existing_topics(sorted({name for name, _ in own}))
+    topics = await read_evidence(reading, "the in-sync replicas", "Describe on the topics")
+    if isinstance(topics, Unread):
+        return _unmeasured(topics)
     rows = {(name, row.index): row for name, topic in topics.items() for row in topic.partitions}
     moves = {key: move for key, move in own.items() if key in rows}
     return await stopped_write_harms(
         admin, rows, moves, is_min_isr_strict=has_strict_min_isr(context.identity.release)
     )
+
+
+def _unmeasured(unread: Unread) -> Findings:
+    text = "Cancelling may remove a new replica that keeps a partition at min.insync.replicas."
+    return (Unmeasured(Harm(HarmKind.STOP_WRITES, text), unread, IfUnmeasured.CONFIRM),)

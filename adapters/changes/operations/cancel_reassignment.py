@@ -15,7 +15,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.harms import Harm, HarmCheck
+from ktui.adapters.changes.harms import Findings, HarmCheck
 from ktui.adapters.changes.kafka_admin import SERVER_TIMEOUT_FRACTION, BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import (
@@ -151,9 +151,8 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             stopped_write_harms, moves=moves, is_min_isr_strict=has_strict_min_isr(context.identity.release)
         )
 
-        async def measure(admin: BrokerAdmin) -> tuple[Harm, ...]:
-            now = await best_effort(describe_partitions(admin, change.partitions))
-            return () if now is UNKNOWN else await find_harms(admin, now)
+        async def measure(admin: BrokerAdmin) -> Findings:
+            return await find_harms(admin, await describe_partitions(admin, change.partitions))
 
         harms = await find_harms(context.admin, partitions)
         draft = PlanDraft(

@@ -23,12 +23,13 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
-from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.harm_evidence import Unread, without_unread
+from ktui.adapters.changes.harms import Findings, HarmCheck, HarmKind, harms_to_confirm
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
-from ktui.adapters.changes.preconditions import Findings, Precondition, Preconditions, safeguard
+from ktui.adapters.changes.preconditions import Objections, Precondition, Preconditions, safeguard
 from ktui.adapters.changes.reassignments.batched.disks import DiskReadings, read_disks, require_room
 from ktui.adapters.changes.reassignments.batched.drain import describe_remaining, replicas_on, require_empty
 from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, BatchSettings, MoveJournal
@@ -46,12 +47,15 @@ from ktui.adapters.changes.reassignments.completion import (
     wait_for_reassignments,
 )
 from ktui.adapters.changes.reassignments.copy_size import describe_copy_size, read_copy_disks
-from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
+from ktui.adapters.changes.reassignments.current_replicas import (
+    check_replicas_unchanged,
+    fetch_partitions,
+    fetch_replicas,
+)
 from ktui.adapters.changes.reassignments.fewer_replicas import check_fewer_replicas
 from ktui.adapters.changes.reassignments.hidden_replicas import HiddenReplicasWarning, check_hidden_replicas
 from ktui.adapters.changes.reassignments.move_harms import (
     empty_leader_harms,
-    read_offline,
     topics_harm_name,
     unthrottled_harms,
 )
@@ -59,8 +63,8 @@ from ktui.adapters.changes.reassignments.move_throttle import (
     ReassignmentThrottle,
     brokers_of_throttled_moves,
 )
-from ktui.adapters.changes.reassignments.progress import fetch_reassignments
-from ktui.adapters.changes.reassignments.replacement import replacement_warnings
+from ktui.adapters.changes.reassignments.moving_topic import read_running
+from ktui.adapters.changes.reassignments.replacement import check_replacements
 from ktui.adapters.changes.reassignments.request import (
     EMPTY_REASSIGNMENT_REQUEST,
     REASSIGN_FIELDS,
@@ -80,7 +84,6 @@ from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -232,26 +235,34 @@ class ReassignOperation(Operation[Reassign]):
 
     async def plan(self, context: PlanContext, change: Reassign) -> PlanDraft:
         drain_warnings = await _check_drain(context, change)
-        current = await fetch_replicas(context.admin, change.moves)
-        running = await best_effort(fetch_reassignments(context.admin, context.target.timeout_s))
-        change = _without_unchanged(change, current, running)
-        current = {key: current[key] for key in change.moves}
+        rows = await fetch_partitions(context.admin, change.moves)
+        listed = await read_running(context.admin, context.target.timeout_s)
+        running = UNKNOWN if isinstance(listed, Unread) else listed
+        change = _without_unchanged(change, {key: row.replicas for key, row in rows.items()}, running)
+        current = {key: rows[key].replicas for key in change.moves}
         down = _down_brokers(context, change, current)
         original = original_replicas(current, unknown_to_none(running) or {})
         brokers = _involved_brokers(change, current) & context.identity.brokers.keys()
         rates = await ExistingRates.read(context.admin, brokers)
-        disks = await read_copy_disks(context.admin, current, change.moves, context.identity.brokers)
+        readings = await read_copy_disks(context.admin, current, change.moves, context.identity.brokers)
+        disks = without_unread(readings)
         change = replace(change, before=current, earlier_rates=rates)
         change = await _with_files(context, change, original, disks)
 
-        async def check_min_isr(admin: BrokerAdmin) -> Findings:
+        async def check_min_isr(admin: BrokerAdmin) -> Objections:
             found = await check_fewer_replicas(replace(context, admin=admin), original, change.moves)
             return (found[0], ()) if change.ignores_min_isr else found
 
         min_isr = safeguard("min ISR", check_min_isr, is_advisory=True)
         min_isr_warnings, refusals = await min_isr.read(context.admin)
-        offline = _offline_partitions(change, context.snapshot.topics)
-        harms = await _find_harms(context.admin, change, disks, offline)
+        # The snapshot may lack a topic, and a broker may lag behind the metadata log.
+        leaderless = (key for key in change.moves if rows[key].leader < 0)
+        offline = sorted({*leaderless, *_offline_partitions(change, context.snapshot.topics)})
+        found = await _find_harms(context.admin, change, readings, offline)
+        harms = harms_to_confirm(found)
+        # A batched run skips the partitions that are still being reassigned.
+        together = change.moves if change.moves_per_broker is None else {}
+        replacing, wrong = check_replacements(together, rows, listed, context.identity.mode)
         emptied = {harm.resource for harm in harms if harm.kind is HarmKind.ELECT_EMPTY_REPLICAS}
         is_saturating = any(harm.kind is HarmKind.SATURATE_BROKERS for harm in harms)
         draft = PlanDraft(
@@ -266,15 +277,17 @@ class ReassignOperation(Operation[Reassign]):
                 *describe_copy_size(current, change.moves, disks, context.snapshot.sizes.by_broker),
                 *(() if change.placement is None else change.placement.notes),
                 *(() if is_saturating else _full_speed_warnings(change, current)),
-                *_plan_warnings(change, current, running, context.identity.mode),
+                *_plan_warnings(change, current, running),
+                *replacing,
                 *min_isr_warnings,
                 *_offline_warnings([key for key in offline if key[0] not in emptied]),
                 *_down_broker_warnings(change, down),
                 *await _check_throttles(context, change, rates, unknown_to_none(running) or {}),
             ),
+            refusals=wrong,
             preconditions=(replace(min_isr, seen=((), refusals)),),
             harm_checks=(
-                HarmCheck(harms, partial(_measure_harms, change=change, up=context.identity.brokers)),
+                HarmCheck(found, partial(_measure_harms, change=change, up=context.identity.brokers)),
             ),
             disks=() if change.placement is None else change.placement.brokers,
             concentration=None if change.placement is None else change.placement.concentration,
@@ -370,8 +383,11 @@ class ReassignOperation(Operation[Reassign]):
 
 
 async def _find_harms(
-    admin: BrokerAdmin, change: Reassign, disks: Mapping[int, LogDirs], offline: Collection[TopicPartition]
-) -> tuple[Harm, ...]:
+    admin: BrokerAdmin,
+    change: Reassign,
+    disks: Mapping[int, LogDirs | Unread],
+    offline: Collection[TopicPartition],
+) -> Findings:
     assert change.before is not None
     assert change.earlier_rates is not None
     harms = await empty_leader_harms(admin, change.before, change.moves, offline)
@@ -380,10 +396,11 @@ async def _find_harms(
     return harms
 
 
-async def _measure_harms(admin: BrokerAdmin, change: Reassign, up: Collection[int]) -> tuple[Harm, ...]:
+async def _measure_harms(admin: BrokerAdmin, change: Reassign, up: Collection[int]) -> Findings:
     assert change.before is not None
     disks = await read_copy_disks(admin, change.before, change.moves, up) if change.throttle is None else {}
-    return await _find_harms(admin, change, disks, await read_offline(admin, change.moves))
+    rows = await fetch_partitions(admin, change.moves)
+    return await _find_harms(admin, change, disks, [key for key, row in rows.items() if row.leader < 0])
 
 
 def _down_brokers(
@@ -623,9 +640,8 @@ def _plan_warnings(
     change: Reassign,
     current: Mapping[TopicPartition, Replicas],
     running: Mapping[TopicPartition, Reassignment] | Unknown,
-    mode: Mode | None,
 ) -> Iterator[str]:
-    """Warn about batches, fewer replicas and running reassignments that will be replaced."""
+    """Warn about batches, fewer replicas and running reassignments."""
     if change.moves_per_broker is not None:
         yield (
             f"Each broker gets at most {counted(change.moves_per_broker, 'move')} at once in each direction. "
@@ -637,16 +653,8 @@ def _plan_warnings(
     if running is UNKNOWN:
         yield "The rollback file may include replicas that another reassignment is still adding."
     already = 0 if running is UNKNOWN else len(change.moves.keys() & running.keys())
-    if change.moves_per_broker is not None:
-        if already:
-            yield f"ktui skips a partition that is still being reassigned to other brokers ({already:,} now)."
-    elif running is UNKNOWN:
-        yield (
-            "It is unknown whether these partitions are already being reassigned. If so, this reassignment "
-            "replaces the running one."
-        )
-    else:
-        yield from replacement_warnings(change.moves, running, mode)
+    if already and change.moves_per_broker is not None:
+        yield f"ktui skips a partition that is still being reassigned to other brokers ({already:,} now)."
 
 
 def _kept_replicas(change: Reassign) -> dict[TopicPartition, set[int]]:

@@ -18,10 +18,19 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.elections.config_effects import read_candidates, read_degraded
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
+from ktui.adapters.changes.harms import (
+    HARMLESS,
+    Findings,
+    Harm,
+    HarmCheck,
+    HarmKind,
+    IfUnmeasured,
+    Unmeasured,
+)
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
@@ -161,34 +170,38 @@ def _offline_partitions(broker: int, topics: TopicMap) -> dict[TopicPartition, P
     }
 
 
-async def _measure_harms(admin: BrokerAdmin, broker: int) -> tuple[Harm, ...]:
-    degraded = unknown_to_none(await best_effort(read_degraded(admin, ConfigOwner.all_brokers()))) or {}
+async def _measure_harms(admin: BrokerAdmin, broker: int) -> Findings:
+    """Check again. Raises AdapterError if the partitions cannot be read."""
+    degraded = await read_degraded(admin, ConfigOwner.all_brokers())
     offline = {key: row for key, row in degraded.items() if row.leader < 0 and broker in row.replicas}
     return await _eligibility_harms(admin, broker, offline)
 
 
 async def _eligibility_harms(
     admin: BrokerAdmin, broker: int, offline: Mapping[TopicPartition, Partition]
-) -> tuple[Harm, ...]:
-    """Return a harm if the broker is the last eligible leader replica (ELR) of one of these partitions.
+) -> Findings:
+    """Check whether the broker is the last eligible leader replica (ELR) of one of these partitions.
 
     The controller removes an unregistered broker from every ELR. Without ELR, the last member stays in the ISR.
     """
-    candidates = await best_effort(read_candidates(admin, offline))
-    if candidates is UNKNOWN:
+    candidates = await read_evidence(
+        read_candidates(admin, offline), "the eligible leader replicas", "Describe on the topics"
+    )
+    if isinstance(candidates, Unread):
         verb = "may be"
         stranded = [key for key, row in offline.items() if not row.isr]
     else:
         verb = "is"
         stranded = [key for key, row in candidates.items() if row.leader < 0 and row.eligible == (broker,)]
     if not stranded:
-        return ()
+        return HARMLESS
     text = (
         f"Broker {broker} {verb} the last eligible leader of {name_partitions(stranded)}, offline now. Once "
         "unregistered, it returns as if it had crashed, and Kafka may elect a replica that lacks acknowledged "
         "records. Start the broker first if you can."
     )
-    return (Harm(HarmKind.LOSE_ELIGIBLE_LEADER, text, str(broker)),)
+    harm = Harm(HarmKind.LOSE_ELIGIBLE_LEADER, text, str(broker))
+    return (Unmeasured(harm, candidates, IfUnmeasured.CONFIRM) if isinstance(candidates, Unread) else harm,)
 
 
 def _offline_warnings(broker: int, offline: Mapping[TopicPartition, Partition]) -> Iterator[str]:

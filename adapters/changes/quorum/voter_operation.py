@@ -15,7 +15,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.changes.preconditions import Findings, Precondition, Preconditions
+from ktui.adapters.changes.preconditions import Objections, Precondition, Preconditions
 from ktui.adapters.changes.quorum.listeners import Listener, format_listeners
 from ktui.adapters.changes.quorum.voter_set import QuorumState, VoterSet, confirm_live_voters, read_quorum
 from ktui.adapters.changes.refusals import refusal_error
@@ -84,7 +84,7 @@ class VoterOperation[V: VoterChange](Operation[V]):
         async def read(admin: BrokerAdmin) -> QuorumState:
             return await confirm_live_voters(admin, await read_quorum(admin))
 
-        def check(state: QuorumState) -> Findings:
+        def check(state: QuorumState) -> Objections:
             if change.before is not None and state.voter_set.voters != change.before.voters:
                 raise outdated_plan_error("the voters have changed")
             objection = self._objection(state, change)

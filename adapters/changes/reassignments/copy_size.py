@@ -7,37 +7,36 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.formats import format_size
 from ktui.adapters.placement.model import Replicas
 
+SIZE_PERMISSION: Final = "Describe on Cluster"
 _MAX_LISTED_BROKERS: Final = 5
 Placement = Mapping[TopicPartition, Replicas]
 
 
 async def read_copy_disks(
     admin: BrokerAdmin, now: Placement, moves: Placement, up: Collection[int]
-) -> dict[int, LogDirs]:
-    """Return the log directories of the brokers that take part in copying a replica, if they respond."""
+) -> dict[int, LogDirs | Unread]:
+    """Return the log directories of the brokers that take part in copying a replica, and are up."""
     copied = copying_moves(now, moves)
     wanted: dict[str, list[int]] = {}
     for topic, index in copied:
         wanted.setdefault(topic, []).append(index)
     brokers = sorted({broker for key, new in copied.items() for broker in (*now[key], *new) if broker in up})
     describe = partial(describe_log_dirs, partitions=wanted)
-    responses = await best_effort_each(
-        lambda broker: admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe), brokers
-    )
-    return {
-        broker: log_dirs
-        for broker, log_dirs in zip(brokers, responses, strict=True)
-        if log_dirs is not UNKNOWN
-    }
+
+    async def read(broker: int) -> LogDirs | Unread:
+        reading = admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe)
+        return await read_evidence(reading, f"the sizes on broker {broker}", SIZE_PERMISSION)
+
+    return dict(zip(brokers, await gather_all(map(read, brokers)), strict=True))
 
 
 def copying_moves(now: Placement, moves: Placement) -> Placement:

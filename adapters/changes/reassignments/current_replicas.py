@@ -7,21 +7,29 @@ from collections.abc import Collection, Mapping
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.request_errors import PreconditionError, kafka_error
 from ktui.adapters.placement.model import Replicas
+
+
+async def fetch_partitions(
+    admin: BrokerAdmin, keys: Collection[TopicPartition]
+) -> dict[TopicPartition, Partition]:
+    """Fetch the current state of the partitions. Raises RequestError if one does not exist."""
+    topics = await admin.describe_topics(sorted({topic for topic, _ in keys}))
+    current = {(name, p.index): p for name, topic in topics.items() for p in topic.partitions}
+    for key in keys:
+        if key not in current:
+            text = f"Partition {key[0]}-{key[1]} does not exist, or you are not authorized to describe it."
+            raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
+    return {key: current[key] for key in keys}
 
 
 async def fetch_replicas(
     admin: BrokerAdmin, keys: Collection[TopicPartition]
 ) -> dict[TopicPartition, Replicas]:
     """Fetch the current replicas of the partitions. Raises RequestError if one does not exist."""
-    topics = await admin.describe_topics(sorted({topic for topic, _ in keys}))
-    current = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
-    for key in keys:
-        if key not in current:
-            text = f"Partition {key[0]}-{key[1]} does not exist, or you are not authorized to describe it."
-            raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
-    return {key: current[key] for key in keys}
+    return {key: row.replicas for key, row in (await fetch_partitions(admin, keys)).items()}
 
 
 async def check_replicas_unchanged(admin: BrokerAdmin, planned: Mapping[TopicPartition, Replicas]) -> None:

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.harm_evidence import Unread, without_unread
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.topics.configs import read_topic_values
@@ -29,7 +30,8 @@ async def check_fewer_replicas(
             factors[topic] = min(len(replicas), factors.get(topic, len(replicas)))
     if not factors:
         return (), ()
-    min_isrs = await read_min_isrs(context.admin, factors)
+    found = await read_min_isrs(context.admin, factors)
+    min_isrs = without_unread(found)
     releases = [context.identity.release, *(broker.version for broker in context.snapshot.brokers)]
     is_min_isr_strict = min_isr_strictness(releases)
     topics_by_warning: dict[str, list[str]] = {}
@@ -45,11 +47,18 @@ async def check_fewer_replicas(
         for (topic, index), replicas in after.items()
         if len(replicas) < min_isrs.get(topic, 0) <= len(before[topic, index])
     }
-    if not (is_min_isr_strict and stopped):
+    unread = {topic: one for topic, one in found.items() if isinstance(one, Unread)}
+    if not (is_min_isr_strict and (stopped or unread)):
         return warnings, ()
+    names = first_few(sorted(stopped or unread), _MAX_NAMED_TOPICS)
+    effect = (
+        f"would fail. Lower {_MIN_ISR} first, or"
+        if stopped
+        else f"may fail. {unread[min(unread)].text} To accept the risk,"
+    )
     reason = (
-        f"Nothing was reassigned: every acks=all write to {first_few(sorted(stopped), _MAX_NAMED_TOPICS)} would fail. "
-        f"Lower {_MIN_ISR} first, or pass --ignore-min-isr to partition reassign."
+        f"Nothing was reassigned: every acks=all write to {names} {effect} pass --ignore-min-isr to partition "
+        "reassign."
     )
     return warnings, (GuardRefusal(GuardName.MIN_ISR, reason),)
 
@@ -63,8 +72,9 @@ def _warnings(factor: int, min_isr: int | None, is_min_isr_strict: bool | None) 
         yield "with one replica, a broker restart takes a partition offline, and a disk failure loses its records."
 
 
-async def read_min_isrs(admin: BrokerAdmin, topics: Collection[str]) -> dict[str, int]:
-    """Return the min ISR of each topic whose configs the principal may read."""
+async def read_min_isrs(admin: BrokerAdmin, topics: Collection[str]) -> dict[str, int | Unread]:
+    """Return the min ISR of each topic. A server that does not have the config needs one replica."""
     configs = await read_topic_values(admin, topics, (_MIN_ISR,))
-    texts = {topic: values.get(_MIN_ISR, "") for topic, values in configs.items()}
-    return {topic: int(text) for topic, text in texts.items() if text.isdecimal()}
+    texts = {topic: values.get(_MIN_ISR, "") for topic, values in without_unread(configs).items()}
+    unread = {topic: values for topic, values in configs.items() if isinstance(values, Unread)}
+    return unread | {topic: int(text) if text.isdecimal() else 1 for topic, text in texts.items()}

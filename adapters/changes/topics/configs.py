@@ -9,14 +9,15 @@ from functools import partial
 from typing import Any, Final
 
 from ktui.adapters.changes.change import ChangeSubject, SubjectKind
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.client.requests.group_configs import describe_group_configs
-from ktui.adapters.common.errors import ConfigError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.fields import Field, OneOf, parse_whole_number, split_lines
 from ktui.frozen import frozen
@@ -209,15 +210,21 @@ def mask_secret_config(key: str, value: str, secret_keys: Collection[str]) -> st
 
 async def read_topic_values(
     admin: BrokerAdmin, topics: Collection[str], keys: Sequence[str]
-) -> dict[str, dict[str, str]]:
-    """Return the effective values of these keys by topic, without those that cannot be read. It never fails."""
+) -> dict[str, Mapping[str, str] | Unread]:
+    """Return each topic's effective values of these keys, or why they cannot be read. It never fails."""
     if not topics:
         return {}
-    found = unknown_to_none(await best_effort(admin.client.configs_of_topics(sorted(topics), keys))) or {}
-    return {
-        topic: {
-            key: config.value for key, config in configs.items() if key in keys and config.value is not None
-        }
-        for topic, configs in found.items()
-        if isinstance(configs, Mapping)
-    }
+    found = await read_evidence(admin.client.configs_of_topics(sorted(topics), keys), "", "")
+
+    def values_of(topic: str) -> Mapping[str, str] | Unread:
+        what = f"the configs of {topic}"
+        permission = f"DescribeConfigs on topic {topic}"
+        if isinstance(found, Unread):
+            return replace(found, what=what, permission=permission)
+        if (configs := found.get(topic)) is None:
+            return Unread.unreported(what, permission)
+        if isinstance(configs, AdapterError):
+            return Unread.from_error(configs, what, permission)
+        return {key: one.value for key, one in configs.items() if key in keys and one.value is not None}
+
+    return {topic: values_of(topic) for topic in sorted(topics)}

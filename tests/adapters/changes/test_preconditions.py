@@ -114,9 +114,11 @@ class Review:
             case "cancel-reassignment":
                 self.cluster.configs["orders"]["unclean.leader.election.enable"] = "true"
             case "reassign":
-                self.cluster.put("orders", ((1, 2, 3),))
+                # KRaft completes a replacement only if that adds a replica too.
+                is_kraft = self.cluster.mode is Mode.KRAFT
+                self.cluster.put("orders", ((1, 3) if is_kraft else (1, 2, 3),))
                 self.cluster.moving["orders", 0] = ((3,), ())
-                self.change = Reassign({("orders", 0): (1,)})
+                self.change = Reassign({("orders", 0): (2,) if is_kraft else (1,)})
 
     async def show(self) -> None:
         self.plan = await self.executor.plan(self.change)

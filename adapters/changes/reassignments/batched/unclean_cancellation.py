@@ -12,8 +12,9 @@ from collections.abc import Collection, Mapping
 from typing import Final
 
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.harm_evidence import without_unread
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.preconditions import Findings
+from ktui.adapters.changes.preconditions import Objections
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.topics.configs import read_topic_values
 from ktui.adapters.client.types import TopicPartition
@@ -36,7 +37,7 @@ _Originals = Mapping[TopicPartition, Collection[int]]
 
 async def find_unclean(admin: BrokerAdmin, originals: _Originals) -> list[TopicPartition]:
     """Return the partitions whose reassignment can be cancelled only by an unclean election."""
-    topics = await admin.describe_topics(sorted({topic for topic, _ in originals}))
+    topics = await admin.existing_topics(sorted({topic for topic, _ in originals}))
     return [
         key
         for name, topic in topics.items()
@@ -45,7 +46,7 @@ async def find_unclean(admin: BrokerAdmin, originals: _Originals) -> list[TopicP
     ]
 
 
-async def check_cancellation(admin: BrokerAdmin, originals: _Originals, *, is_overridden: bool) -> Findings:
+async def check_cancellation(admin: BrokerAdmin, originals: _Originals, *, is_overridden: bool) -> Objections:
     """Return a warning about such partitions, or a refusal unless the controller is known to refuse by itself."""
     if not (unclean := await find_unclean(admin, originals)):
         return (), ()
@@ -68,7 +69,7 @@ async def check_cancellation(admin: BrokerAdmin, originals: _Originals, *, is_ov
     return (), (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)
 
 
-async def check_replacement(admin: BrokerAdmin, kept: _Originals) -> Findings:
+async def check_replacement(admin: BrokerAdmin, kept: _Originals) -> Objections:
     """Refuse to replace running reassignments if the controller would keep only replicas that are out of sync."""
     if (await admin.identity()).mode is not Mode.ZOOKEEPER or not (
         exposed := await find_unclean(admin, kept)
@@ -86,5 +87,5 @@ async def _guarded_topics(admin: BrokerAdmin, topics: Collection[str]) -> set[st
     """Return the topics for which the controller is known to refuse an unclean cancellation."""
     if (await admin.identity()).mode is not Mode.KRAFT:
         return set()
-    configs = await read_topic_values(admin, topics, (_UNCLEAN,))
+    configs = without_unread(await read_topic_values(admin, topics, (_UNCLEAN,)))
     return {topic for topic, values in configs.items() if values.get(_UNCLEAN) == "false"}

@@ -104,6 +104,18 @@ async def test_first_or_last_acl_of_an_open_cluster_is_a_harm_if_the_resource_is
 
 
 @pytest.mark.parametrize(
+    ("setting", "name", "warns"), [(True, "nightly", True), (True, "new", False), (None, "nightly", False)]
+)
+async def test_first_acl_on_a_group_without_members_gets_a_warning(cluster, executor, setting, name, warns):
+    cluster.allow_everyone = setting
+    cluster.super_users = {CALLER}
+    cluster.groups = {"nightly": {("orders", 0): 1}}
+    plan = await executor.plan(create(f"app Read Group {name}"))
+    assert not plan.harms
+    assert any("offsets but no members: nightly" in text for text in plan.warnings) is warns
+
+
+@pytest.mark.parametrize(
     ("setting", "is_super", "own", "expected"),
     [
         (None, True, "admin All Cluster", []),
@@ -209,8 +221,9 @@ async def test_first_write_during_the_prompt_outdates_the_plan(cluster, executor
         await executor.apply(plan, typed="yes")
 
 
-async def test_topics_beyond_the_limit_are_a_warning(executor, monkeypatch) -> None:
+async def test_topics_beyond_the_limit_may_be_in_use(executor, monkeypatch) -> None:
     monkeypatch.setattr(usage, "_MAX_TOPICS", 0)
     plan = await executor.plan(create("app Read Topic *"))
-    assert not plan.harms
-    assert "clients without ACLs lose access to every Topic" in plan.warnings[0]
+    (harm,) = plan.harms
+    assert "clients without ACLs lose access to every Topic" in harm.message
+    assert "at most 0 topics" in harm.message

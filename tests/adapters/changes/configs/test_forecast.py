@@ -201,7 +201,20 @@ async def test_size_limit_that_cannot_be_compared_harms_only_a_topic_with_record
     cluster.configs["orders"] = {"remote.storage.enable": str(fault == "tiered")}
     text = await harms(ORDERS, {"retention.bytes": "1000000"})
     assert ("may permanently delete" in text) is bool(ages)
-    assert ("requires Describe on Cluster" in text) is (bool(ages) and fault == "denied")
+    assert ("their size: that requires a response, and Describe on Cluster" in text) is (bool(ages) and fault == "denied")
+
+
+@pytest.mark.parametrize(("limit", "is_harm"), [(10**10, False), (10**7, True)])
+async def test_size_limit_above_what_the_offsets_can_hold_needs_no_size(cluster, harms, limit, is_harm):
+    cluster.reject(ApiKey.DESCRIBE_LOG_DIRS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+    cluster.configs["orders"]["max.message.bytes"] = "100"  # The records may be older than this limit.
+    assert bool(await harms(ORDERS, {"retention.bytes": str(limit)})) is is_harm
+
+
+@pytest.mark.parametrize(("min_isr", "is_harm"), [("2", True), ("1", False)])
+async def test_higher_default_min_isr_may_harm_topics_that_acls_hide(cluster, harms, min_isr, is_harm):
+    cluster.hidden = {"orders"}
+    assert ("needs Describe on all topics" in await harms(ALL, {MIN_ISR: min_isr})) is is_harm
 
 
 async def test_shorter_time_is_measured_without_the_permission_to_read_sizes(cluster, harms):
@@ -434,7 +447,7 @@ async def test_unreadable_topics_make_only_a_lower_default_a_harm(cluster, harms
         return await respond(broker, api, request, timeout_s)
 
     monkeypatch.setattr(cluster, "respond", without_topic_list)
-    assert "could not be read" in await harms(ALL, {"log.retention.ms": days(6)})
+    assert "could not read the topics that inherit it" in await harms(ALL, {"log.retention.ms": days(6)})
     assert await harms(ALL, {"log.retention.ms": days(8)}) == ""
 
 

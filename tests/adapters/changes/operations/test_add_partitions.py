@@ -138,14 +138,23 @@ async def test_reassignment_refuses_new_partitions_without_the_override(
 
 
 @pytest.mark.parametrize(
-    ("isr", "is_listed", "warns"), [((1,), False, True), ((1,), True, False), ((1, 2), False, False)]
+    ("replicas", "isr", "is_listed", "warns", "refuses"),
+    [
+        ((1, 2), (1,), False, True, True),
+        ((1, 9), (1,), False, True, False),
+        ((1, 2), (1,), True, False, False),
+        ((1, 2), (1, 2), False, False, False),
+    ],
 )
-async def test_unknown_reassignment_warns_without_refusing(stage, isr, is_listed, warns) -> None:
-    stage.set_partitions(partition(0, (1, 2), isr))
+async def test_unknown_reassignment_refuses_only_if_a_running_broker_is_out_of_sync(
+    stage, replicas, isr, is_listed, warns, refuses
+) -> None:
+    stage.set_partitions(partition(0, replicas, isr))
     if not is_listed:
         stage.cluster.disable(ApiKey.LIST_PARTITION_REASSIGNMENTS)
     plan = await stage.plan(AddPartitions("orders", 3))
-    assert ("too many replicas" in str(plan.warnings), plan.refusals) == (warns, ())
+    assert ("too many replicas" in str(plan.warnings)) is warns
+    assert ["Describe on Cluster" in one.message for one in plan.refusals] == [True] * refuses
 
 
 async def test_assignment_may_also_list_the_existing_partitions_as_for_kafkas_tool(executor) -> None:

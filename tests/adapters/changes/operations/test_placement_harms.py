@@ -77,10 +77,12 @@ async def assert_outdated(executor, plan) -> None:
         ("delete, compact", 0, True, True),
         ("compact", 1, True, False),
         ("delete", 0, True, False),
-        ("compact", 0, False, False),
+        ("compact", 0, False, True),
+        ("delete", 0, False, True),
+        ("compact", 1, False, False),
     ],
 )
-async def test_more_partitions_harm_only_a_compacted_topic_with_records(
+async def test_more_partitions_harm_only_a_topic_with_records_that_may_be_compacted(
     cluster, executor, policy, log_start, may_read, is_harm
 ):
     cluster.configs["orders"]["cleanup.policy"] = policy
@@ -135,12 +137,25 @@ async def test_reassignment_is_a_harm_if_a_broker_copies_much_without_a_throttle
     assert plan.confirmation.expected == ("orders" if effect else "yes")
 
 
-async def test_reordering_or_an_unreadable_size_is_no_harm(cluster, executor):
+async def test_reordering_is_no_harm(cluster, executor):
     cluster.record_bytes = 11 * GIB
     place(cluster, (1, 2), (1, 2))
     assert not await kinds(executor, Reassign({ORDERS: (2, 1)}))
+
+
+@pytest.mark.parametrize(("offsets", "is_harm"), [(10_000, False), (11_000, True)])
+async def test_unreadable_size_is_a_harm_unless_the_offsets_bound_it(cluster, executor, offsets, is_harm):
+    cluster.topics["orders"][0].append_gap(offsets)
     cluster.reject(ApiKey.DESCRIBE_LOG_DIRS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
-    assert not await kinds(executor, Reassign({ORDERS: (1, 3)}))
+    harms = (await executor.plan(Reassign({ORDERS: (3,)}))).harms
+    assert ["needs Describe on Cluster" in harm.message for harm in harms] == [True] * is_harm
+    assert not await kinds(executor, Reassign({ORDERS: (3,)}, 20_000_000))
+
+
+async def test_unreadable_configs_name_the_permission(cluster, executor):
+    cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    (harm,) = (await executor.plan(AddPartitions("orders", 2))).harms
+    assert harm.message.endswith("ktui needs DescribeConfigs on topic orders.")
 
 
 @pytest.mark.parametrize(("listed", "is_harm"), [("*", False), ("", True)])

@@ -195,6 +195,7 @@ async def test_reassignment_plan_warns_if_running_reassignments_cannot_be_listed
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:
     cluster.intercept(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    cluster.edit(*ORDERS, isr=(1,))
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings
     assert warnings[-1].startswith("It is unknown whether these partitions are already being reassigned")
     cluster.broker_configs = {"1": {LEADER_RATE: "777"}}
@@ -434,7 +435,7 @@ def test_only_a_known_throttle_can_be_restored(rate, outlook) -> None:
 @pytest.mark.parametrize("running", [ORDERS, OTHERS])
 def test_batched_plan_warns_only_about_its_own_moving_partitions(running) -> None:
     change = Reassign({ORDERS: (1, 2)}, moves_per_broker=1)
-    warnings = reassign._plan_warnings(change, change.moves, {running: Mock()}, None)
+    warnings = reassign._plan_warnings(change, change.moves, {running: Mock()})
     assert any("skips" in text for text in warnings) is (running == ORDERS)
 
 
@@ -646,7 +647,7 @@ async def test_rollback_omits_the_replicas_that_are_still_being_added(operator, 
         ((2, 3, 4), {}, {}, ["2 replicas will be copied"]),
         ((2, 3), {"throttle": RATE}, {}, []),
         ((1,), {}, {}, ["1 partition will end up with fewer"]),
-        ((2, 1), {}, UNKNOWN, ["rollback file", "It is unknown"]),
+        ((2, 1), {}, UNKNOWN, ["rollback file"]),
         ((2, 1), {"moves_per_broker": 2}, UNKNOWN, ["at most 2 moves", "rollback file"]),
     ],
 )
@@ -655,7 +656,7 @@ def test_plan_has_only_the_warnings_that_apply(new, options, running, expected) 
     current = {ORDERS: (1, 2)}
     warnings = (
         *reassign._full_speed_warnings(change, current),
-        *reassign._plan_warnings(change, current, running, None),
+        *reassign._plan_warnings(change, current, running),
     )
     assert all(part in text for part, text in zip(expected, warnings, strict=True))
 

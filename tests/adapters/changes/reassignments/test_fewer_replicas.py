@@ -81,9 +81,9 @@ async def test_min_isr_warning_follows_the_warnings_about_the_move(
 
 
 @pytest.mark.parametrize(
-    ("min_isr", "replicas", "refusals"), [(3, (1, 2), 1), (1, (1, 2), 0), (None, (1,), 0)]
+    ("min_isr", "replicas", "refusals"), [(3, (1, 2), 1), (1, (1, 2), 0), (None, (1,), 1)]
 )
-async def test_only_a_known_loss_of_writes_is_refused(
+async def test_loss_of_writes_is_refused_unless_it_is_ruled_out(
     cluster, operator_of, min_isr, replicas, refusals
 ) -> None:
     prepare_orders(cluster, "3.6", min_isr)

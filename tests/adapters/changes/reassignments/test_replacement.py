@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes.reassignments.replacement import replacement_warnings
+from ktui.adapters.changes.reassignments.replacement import check_replacements
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.cluster.model import Mode
 
@@ -23,7 +23,10 @@ RUNNING = {KEY: Reassignment(adding=(1,), removing=(3,), replicas=(2, 1, 3))}
     ],
 )
 def test_only_kraft_keeps_part_of_a_replaced_reassignment(target: tuple[int, ...], outcome: str) -> None:
-    (kraft,) = replacement_warnings({KEY: target}, RUNNING, Mode.KRAFT)
-    (zookeeper,) = replacement_warnings({KEY: target}, RUNNING, Mode.ZOOKEEPER)
+    warnings, refusals = check_replacements({KEY: target}, {}, RUNNING, Mode.KRAFT)
+    (kraft,) = (*warnings, *(refusal.message for refusal in refusals))
     assert outcome in kraft
+    assert bool(refusals) == (outcome != "replaces") == kraft.endswith("ktui partition cancel orders:0")
+    (zookeeper,), refusals = check_replacements({KEY: target}, {}, RUNNING, Mode.ZOOKEEPER)
     assert "replaces" in zookeeper
+    assert not refusals
