@@ -132,13 +132,19 @@ class ChangeBatch(Change):
                 with track(
                     f"Batch of {len(batch.plans)} changes", partial(_interruption_message, batch, done)
                 ):
-                    outcome = await executor.apply(plan, typed=plan.confirmation.expected, report=report)
+                    outcome = await executor.apply(
+                        plan.operation.deferring_wait(plan), typed=plan.confirmation.expected, report=report
+                    )
             except AdapterError as error:
                 return _stopped(batch, done, (str(error),))
             if not outcome.is_done:
                 return _stopped(batch, done, (outcome.message, *outcome.notes))
             messages.append(outcome.message)
             notes += outcome.notes
+        if reverted := await self._operation.check_lasting(
+            executor.admin, [one.change for one in batch.plans]
+        ):
+            return ChangeOutcome(OutcomeState.INCOMPLETE, reverted[0], notes=(*reverted[1:], *notes))
         if len(messages) > _MAX_LISTED_OUTCOMES:
             messages = [f"All {len(messages)} changes were made."]
         return ChangeOutcome(OutcomeState.DONE, " ".join(messages), notes=tuple(dict.fromkeys(notes)))

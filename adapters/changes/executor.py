@@ -245,7 +245,6 @@ class ChangeExecutor:
             self._principal,
             self.state_directory,
             self._can_read_zookeeper,
-            audit=self._audit,
         )
 
     async def _draft_and_check_zookeeper(

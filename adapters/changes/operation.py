@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import Any, ClassVar, Protocol, cast
 
 from ktui.adapters.changes.admin import ClusterInfo
-from ktui.adapters.changes.audit import AuditLog
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
@@ -65,7 +64,6 @@ class PlanContext:
     state_directory: Path = field(default_factory=default_state_directory)
     """The directory that holds the audit log and other saved state of changes."""
     can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
-    audit: AuditLog | None = field(default=None, kw_only=True)
 
 
 @frozen
@@ -340,6 +338,17 @@ class Operation[C: Change](ABC):
         warnings = (*(text for texts, _ in found for text in texts), *draft.warnings)
         refusals = (*(one for _, some in found for one in some), *draft.refusals)
         return replace(draft, warnings=warnings, refusals=refusals, preconditions=facts, is_checked=True)
+
+    async def check_lasting(self, admin: BrokerAdmin, changes: Sequence[C]) -> Sequence[str]:
+        """Wait if another client could revert these applied changes, and return a message for each that it has.
+
+        `apply` does this too, unless its change comes from `deferring_wait`. A list of changes thus waits once.
+        """
+        return ()
+
+    def deferring_wait(self, plan: ChangePlan) -> ChangePlan:
+        """Return the plan for a caller that calls `check_lasting` itself."""
+        return plan
 
     def changes_nothing(self, change: C) -> bool:
         """Return whether the plan found the requested state. The change is still sent, as that read may be stale."""

@@ -7,8 +7,14 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.groups.coordinators import CurrentGroup
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, optional_timeout_s
+from ktui.adapters.changes.optional_reads import (
+    UNKNOWN,
+    Unknown,
+    optional_reads_timeout,
+    optional_timeout_s,
+)
 from ktui.adapters.changes.user_sources import user_sources
 from ktui.adapters.changes.user_warnings import gap_warnings
 from ktui.adapters.cluster.mirror_topics import MirrorLog
@@ -22,6 +28,7 @@ from ktui.adapters.topic_users.search import UserSearch
 from ktui.frozen import frozen
 
 _TIMEOUT_S: Final = 6.0
+_EVIDENCE: Final = ("the recent commits", f"Read on topic {OFFSETS_TOPIC}")
 
 
 @frozen
@@ -32,6 +39,8 @@ class Committers:
     """The recent commits, if they were read and MirrorMaker does not explain them."""
     about_consumer: tuple[str, ...] = ()
     about_mirror: tuple[str, ...] = ()
+    unread: Unread | None = None
+    """Why none of the recent commits could be read, although the group has offsets."""
 
     @property
     def warnings(self) -> tuple[str, ...]:
@@ -41,17 +50,20 @@ class Committers:
 async def read_commit_age(admin: BrokerAdmin, group: str, topics: Collection[str]) -> float | Unknown | None:
     """Return the age in seconds of an empty group's recent commit on these topics, or None if there is none."""
     log = await _read_log(admin, group)
-    return commit_age(log, topics) if isinstance(log, GroupLog) else log
+    if isinstance(log, Unread):
+        return UNKNOWN
+    return None if log is None else commit_age(log, topics)
 
 
-async def _read_log(admin: BrokerAdmin, group: str) -> GroupLog | Unknown | None:
+async def _read_log(admin: BrokerAdmin, group: str) -> GroupLog | Unread | None:
     async def read() -> GroupLog | None:
         # On such a server, every plan would carry the same caveat.
         if await admin.topic(OFFSETS_TOPIC) is None:
             return None
         return await read_recent_log(admin.client, group)
 
-    return await best_effort(read(), within_s=_TIMEOUT_S)
+    with optional_reads_timeout(optional_timeout_s(_TIMEOUT_S)):
+        return await read_evidence(read(), *_EVIDENCE)
 
 
 def commit_age(log: GroupLog, topics: Collection[str]) -> float | Unknown | None:
@@ -101,9 +113,16 @@ async def _read_consumer(admin: BrokerAdmin, group: CurrentGroup, topics: Collec
         return Committers()
     name = group.listed.name
     log = await _read_log(admin, name)
-    if isinstance(log, GroupLog):
-        return Committers(log, _consumer_warnings(name, commit_age(log, topics)))
-    return Committers(None, _consumer_warnings(name, log))
+    if log is None:
+        return Committers()
+    if isinstance(log, Unread):
+        return Committers(None, _consumer_warnings(name, UNKNOWN), unread=log)
+    age_s = commit_age(log, topics)
+    unread = None
+    # A log that is only too long still shows a consumer that commits within seconds.
+    if age_s is UNKNOWN and log.whole_from is None:
+        unread = Unread(*_EVIDENCE, None if log.is_denied else log.reason)
+    return Committers(log, _consumer_warnings(name, age_s), unread=unread)
 
 
 def _consumer_warnings(name: str, age_s: float | Unknown | None) -> tuple[str, ...]:

@@ -79,6 +79,10 @@ class ResetOffsets(OffsetsChange):
     """Set during planning. A share group's partitions are all in `moves`, because its reset also discards state."""
     topic_ids: Mapping[str, bytes | None] = field(default_factory=dict, compare=False)
     """The IDs of the topics whose offsets were planned. A commit names only the topic."""
+    offline: tuple[TopicPartition, ...] = ()
+    """The selected partitions that have no leader, and so keep their offsets."""
+    rereads: bool = field(default=False, compare=False)
+    """Whether the plan could not look for a consumer without membership, so that the result must be read again."""
 
     @property
     def time_text(self) -> str:

@@ -3,23 +3,33 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import math
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.changes.groups.coordinators import CurrentGroup, format_group_partition
+from ktui.adapters.changes.groups.coordinators import CurrentGroup, format_group_partition, require_group
 from ktui.adapters.changes.groups.recent_commits import Committers, format_commit_age, read_committers
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.harms import (
+    HARMLESS,
+    Findings,
+    Harm,
+    HarmCheck,
+    HarmKind,
+    IfUnmeasured,
+    Unmeasured,
+)
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.concurrency import gather_in_batches
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted, first_few
-from ktui.adapters.groups.history.recent import RECENT_MS, commit_rhythm
+from ktui.adapters.groups.history.recent import commit_rhythm
 
 _MAX_NAMED_PARTITIONS: Final = 5
+_REREAD_AFTER_S: Final = 2.0
+_CONCURRENT_REREADS: Final = 10
 _QUIET_S: Final = 30.0
 """The time for which a group without recent commits is not read again. A command may plan many groups first."""
 
@@ -29,7 +39,7 @@ def past_end_check(change: ResetOffsets, unread: Mapping[TopicPartition, range])
 
     The plan fixes the new offsets, so later records add nothing to the harm.
     """
-    harms: tuple[Harm, ...] = ()
+    harms = HARMLESS
     if unread:
         names = [f"{format_group_partition(key)} (end {offsets.stop:,})" for key, offsets in unread.items()]
         target = {
@@ -42,26 +52,24 @@ def past_end_check(change: ResetOffsets, unread: Mapping[TopicPartition, range])
             "If you intend that, reset to latest."
         )
         harms = (Harm(HarmKind.SKIP_RECORDS, text, change.group),)
-
-    async def measure(admin: BrokerAdmin) -> tuple[Harm, ...]:
-        return harms
-
-    return HarmCheck(harms, measure)
+    return HarmCheck.settled(harms)
 
 
-async def consumer_check(
-    context: PlanContext, operation: str, change: ResetOffsets, group: CurrentGroup, committers: Committers
-) -> HarmCheck:
+def consumer_check(change: ResetOffsets, group: CurrentGroup, committers: Committers) -> HarmCheck:
     """Return the check for a consumer without membership that still commits the partitions of the reset."""
     keys = [(move.topic, move.index) for move in change.moves]
     read_at_s = time.monotonic()
 
-    async def find(seen: Committers) -> tuple[Harm, ...]:
-        if seen.log is None or not seen.about_consumer:
-            return ()
-        resets = await asyncio.to_thread(_own_resets, context, operation, change.group)
-        if (rhythm := commit_rhythm(seen.log, keys, resets)) is None:
-            return ()
+    def find(seen: Committers) -> Findings:
+        if seen.unread is not None and keys:
+            text = (
+                f"It is unknown whether a consumer without membership, such as Flink, uses {change.group}. ktui "
+                f"checks {_REREAD_AFTER_S:g} seconds after the reset that the offsets were not overwritten."
+            )
+            possible = Harm(HarmKind.CONFLICT_WITH_CONSUMER, text, change.group)
+            return (Unmeasured(possible, seen.unread, IfUnmeasured.WARN),)
+        if seen.log is None or not seen.about_consumer or (rhythm := commit_rhythm(seen.log, keys)) is None:
+            return HARMLESS
         text = (
             f"{change.group} has no members, but commits about every {max(1, round(rhythm.interval_s)):,}s, and last "
             f"{format_commit_age(rhythm.age_s)}. A consumer such as Flink will overwrite the new offsets. Stop the "
@@ -69,22 +77,38 @@ async def consumer_check(
         )
         return (Harm(HarmKind.CONFLICT_WITH_CONSUMER, text, change.group),)
 
-    async def measure(admin: BrokerAdmin) -> tuple[Harm, ...]:
+    async def measure(admin: BrokerAdmin) -> Findings:
         if not keys or (not committers.about_consumer and time.monotonic() - read_at_s < _QUIET_S):
-            return ()
-        return await find(await read_committers(admin, group, {topic for topic, _ in keys}))
+            return HARMLESS
+        return find(await read_committers(admin, group, {topic for topic, _ in keys}))
 
-    return HarmCheck(await find(committers), measure)
+    return HarmCheck(find(committers), measure)
 
 
-def _own_resets(context: PlanContext, operation: str, group: str) -> dict[TopicPartition, list[int]]:
-    """Return the offsets of this user's recent resets. In Kafka's log, a loop of resets looks like a consumer."""
-    offsets: dict[TopicPartition, list[int]] = {}
-    if context.audit is None:
-        return offsets
-    cluster_id = context.identity.cluster_id
-    for parameters in context.audit.recent_parameters(operation, group, cluster_id, RECENT_MS / 1000):
-        with contextlib.suppress(KeyError, TypeError):
-            for move in parameters["moves"]:
-                offsets.setdefault((move["topic"], move["index"]), []).append(move["after"])
-    return offsets
+async def find_overwritten(admin: BrokerAdmin, changes: Sequence[ResetOffsets]) -> list[str]:
+    """Wait for a consumer's next commit, and return a message for each reset that has not lasted, or may not have."""
+    if not changes:
+        return []
+    await asyncio.sleep(_REREAD_AFTER_S)
+    messages = await gather_in_batches((_reread(admin, change) for change in changes), _CONCURRENT_REREADS)
+    return [message for message in messages if message is not None]
+
+
+async def _reread(admin: BrokerAdmin, change: ResetOffsets) -> str | None:
+    name = change.group
+    try:
+        group = await require_group(admin, name)
+    except AdapterError as error:
+        return f"It is unknown whether the reset of {name} has lasted: its offsets could not be read again ({error})."
+    if group.seen.is_live:  # Members that have joined since start from the new offsets.
+        return None
+    targets = {(move.topic, move.index): move.after for move in change.moves}
+    moved = [
+        format_group_partition(key) for key, target in targets.items() if group.offsets.get(key) != target
+    ]
+    if not moved:
+        return None
+    return (
+        f"The reset of {name} was overwritten in {first_few(moved, _MAX_NAMED_PARTITIONS)}. A consumer without "
+        "membership, such as Flink, is still committing. Stop the consumer, and reset the offsets again."
+    )

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui.adapters.changes.evidence import with_message
+from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.groups import share_groups
 from ktui.adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
@@ -35,12 +35,12 @@ from ktui.adapters.changes.groups.reset_change import (
     ResetTarget,
     reset_from_file,
 )
-from ktui.adapters.changes.groups.reset_harms import consumer_check, past_end_check
+from ktui.adapters.changes.groups.reset_harms import consumer_check, find_overwritten, past_end_check
 from ktui.adapters.changes.groups.streams_state import streams_state_warnings
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.offsets_at_time import require_offsets_at_time
-from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -152,7 +152,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         change = replace(change, is_share_group=share_groups.is_share_group(state), coordinator_state=state)
         known = () if change.only else await share_groups.known_partitions(context.admin, state)
         topics = await _describe_topics(context.admin, change, known)
-        keys, warnings = _select_partitions(change, known, topics)
+        keys, offline, warnings = _select_partitions(change, known, topics)
         if not keys:
             reason = f"{state.unseen or 'it has no committed offsets'}. Specify a topic to set offsets for."
             reason = f"none of the partitions has a leader. See `{STATUS}`." if topics else reason
@@ -165,7 +165,14 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         if not change.only and await may_have_hidden_offsets(context.admin, state):
             warnings.append(_HIDDEN_OFFSETS_WARNING)
         committers, about_state = await _read_clients(context.admin, state, {topic for topic, _ in keys})
-        consumer = await consumer_check(context, self.name, change, state, committers)
+        # A shift leaves a partition without an offset alone anyway.
+        offline = [
+            key
+            for key in offline
+            if change.aim is not ResetTarget.SHIFT or key in known or key in state.offsets
+        ]
+        change = replace(change, offline=tuple(offline), rereads=committers.unread is not None)
+        consumer = consumer_check(change, state, committers)
         about_clients = (*(committers.about_mirror if consumer.found else committers.warnings), *about_state)
         positions = {(move.topic, move.index): move.after for move in change.moves[:_MAX_PLAN_LINES]}
         describe = partial(
@@ -190,7 +197,26 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         )
 
     def changes_nothing(self, change: ResetOffsets) -> bool:
-        return not change.moves
+        return not change.moves and not change.offline
+
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: ResetOffsets) -> ChangeEvidence:
+        evidence = await super().apply(context, plan, change)
+        if not evidence.is_confirmed:
+            return evidence
+        if change.offline:
+            return _without_offline(evidence, change)
+        if evidence.is_complete and (overwritten := await self.check_lasting(context.admin, [change])):
+            return replace(evidence, done=overwritten[0], is_complete=False)
+        return evidence
+
+    async def check_lasting(self, admin: BrokerAdmin, changes: Sequence[ResetOffsets]) -> Sequence[str]:
+        return await find_overwritten(
+            admin, [change for change in changes if change.rereads and change.moves]
+        )
+
+    def deferring_wait(self, plan: ChangePlan) -> ChangePlan:
+        assert isinstance(plan.change, ResetOffsets)
+        return replace(plan, change=replace(plan.change, rereads=False))
 
     async def refreshed(self, admin: BrokerAdmin, plan: ChangePlan) -> ChangePlan:
         """Follow the log start offsets in a reset to earliest, because retention keeps moving them."""
@@ -262,6 +288,22 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     def refusal_reason(self, key: TopicPartition, result: ChangeResult) -> str | None:
         """Return a failure reason if the group has gained members, or None for other errors."""
         return "it now has active members" if result.code in ACTIVE_GROUP_CODES else None
+
+
+def _without_offline(evidence: ChangeEvidence, change: ResetOffsets) -> ChangeEvidence:
+    """Return the evidence of a reset that has left out offline partitions."""
+    names = _name_partitions(change.offline)
+    rest = (
+        "reset only those partitions"
+        if change.aim in (ResetTarget.SHIFT, ResetTarget.SKIP)
+        else "reset again"
+    )
+    text = (
+        f"The reset of {change.group} is incomplete, because partitions are offline: {names}. Once they have a "
+        f"leader, {rest}."
+    )
+    notes = (evidence.done, *evidence.notes) if change.moves else evidence.notes
+    return replace(evidence, done=text, is_complete=False, notes=notes)
 
 
 def _check_group(change: ResetOffsets, group: CurrentGroup) -> None:
@@ -339,14 +381,14 @@ async def _describe_topics(
     named = [name for name, _ in change.only]
     if named:
         return {name: await require_topic(admin, name) for name in dict.fromkeys(named)}
-    described = await admin.describe_topics(list(dict.fromkeys(topic for topic, _ in known)))
+    described = await admin.existing_topics(list(dict.fromkeys(topic for topic, _ in known)))
     return {name: undisputed(topic) for name, topic in described.items()}
 
 
 def _select_partitions(
     change: ResetOffsets, known: Sequence[TopicPartition], topics: Mapping[str, TopicDescription]
-) -> tuple[list[TopicPartition], list[str]]:
-    """Return the partitions to reset, and a warning about any that are skipped because they are offline or missing."""
+) -> tuple[list[TopicPartition], list[TopicPartition], list[str]]:
+    """Return the partitions to reset, those that are offline, and a warning about any that are offline or missing."""
     wanted = list(known)
     for name, indexes in change.only:
         existing = [partition.index for partition in topics[name].partitions]
@@ -359,7 +401,9 @@ def _select_partitions(
     keys = [key for key in dict.fromkeys(wanted) if leaders.get(key, -1) >= 0]
     skipped = [format_group_partition(key) for key in dict.fromkeys(wanted) if leaders.get(key, -1) < 0]
     names = ", ".join(skipped[:5]) + (", …" if len(skipped) > 5 else "")
-    return keys, [f"Skipping partitions that have no leader or no longer exist: {names}."] if skipped else []
+    offline = [key for key in dict.fromkeys(wanted) if leaders.get(key, 0) < 0]
+    warnings = [f"Skipping partitions that have no leader or no longer exist: {names}."] if skipped else []
+    return keys, offline, warnings
 
 
 @frozen

@@ -11,9 +11,11 @@ from typing import Final, NamedTuple, overload
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.groups.requests.commit_offsets import RESET_MARKER
 from ktui.adapters.records.decoding.internal_records import read_key, read_value
 
 _DELETED: Final = -1
+_MARKER: Final = RESET_MARKER.encode()
 _PLAIN: Final = struct.Struct(">hqh")
 """The version, offset and metadata length in versions 0 to 2. Version 3 adds a leader epoch before the length."""
 _WITH_EPOCH: Final = struct.Struct(">hqih")
@@ -36,12 +38,16 @@ class Commit(NamedTuple):
 class Commits(Sequence[Commit]):
     """An immutable sequence of one partition's commits, in log order."""
 
-    __slots__ = ("_offsets", "times")
+    __slots__ = ("_offsets", "reset_times", "times")
 
-    def __init__(self, times: array[int], offsets: array[int]) -> None:
+    def __init__(
+        self, times: array[int], offsets: array[int], reset_times: frozenset[int] = frozenset()
+    ) -> None:
         self.times = times
         """The commit times, made non-decreasing to allow a binary search."""
         self._offsets = offsets
+        self.reset_times = reset_times
+        """The times of the commits that are offset resets by ktui."""
 
     def __len__(self) -> int:
         return len(self.times)
@@ -54,7 +60,7 @@ class Commits(Sequence[Commit]):
 
     def __getitem__(self, index: int | slice) -> Commit | Commits:
         if isinstance(index, slice):
-            return Commits(self.times[index], self._offsets[index])
+            return Commits(self.times[index], self._offsets[index], self.reset_times)
         offset = self._offsets[index]
         return Commit(self.times[index], None if offset == _DELETED else offset)
 
@@ -70,10 +76,11 @@ class Commits(Sequence[Commit]):
 class CommitColumns:
     """A builder that collects one partition's commits, newest first, while the log is read backwards."""
 
-    __slots__ = ("_log", "_offsets", "_times", "_written")
+    __slots__ = ("_log", "_offsets", "_times", "_written", "reset_times")
 
     def __init__(self) -> None:
         self._log, self._written, self._times, self._offsets = (array("q") for _ in range(4))
+        self.reset_times: list[int] = []
 
     def add(self, log_offset: int, at_ms: int, offset: int | None, written: int | None = None) -> None:
         """Add a commit that took effect at `log_offset`. `written` is the offset of its record, if that differs."""
@@ -90,7 +97,9 @@ class CommitColumns:
             order = self._effective_order()
             log, times, offsets = (array("q", map(column.__getitem__, order)) for column in columns)
         first = max(0, bisect_left(log, whole_offset) - 1)
-        return Commits(array("q", accumulate(times[first:], max)), offsets[first:])
+        return Commits(
+            array("q", accumulate(times[first:], max)), offsets[first:], frozenset(self.reset_times)
+        )
 
     def _effective_order(self) -> list[int]:
         """Return the indexes of the commits in the order in which they took effect, omitting superseded ones.
@@ -115,17 +124,18 @@ def decode_commit_key(key: bytes) -> TopicPartition:
     return decoded.fields["topic"], decoded.fields["partition"]
 
 
-def read_commit(key: bytes, value: bytes) -> tuple[int, int]:
-    """Return the offset and timestamp in the value of a commit record. Raises ProtocolError."""
+def read_commit(key: bytes, value: bytes) -> tuple[int, int, bool]:
+    """Return a commit record's offset and timestamp, and whether ktui wrote it. Raises ProtocolError."""
     version = int.from_bytes(value[:2], "big")
     if version <= _LAST_PLAIN:
         head = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN
         try:
             _, offset, *_, length = head.unpack_from(value)
-            return offset, _TIME.unpack_from(value, head.size + max(0, length))[0]
+            end = head.size + max(0, length)
+            return offset, _TIME.unpack_from(value, end)[0], value[head.size : end] == _MARKER
         except struct.error:
             pass  # Fall back to the full decoder, which reports the error.
     decoded = read_key(OFFSETS_TOPIC, key)
     assert decoded is not None
     fields = read_value(decoded.kind, value)
-    return fields["offset"], fields["commitTimestamp"]
+    return fields["offset"], fields["commitTimestamp"], fields["metadata"] == RESET_MARKER

@@ -138,9 +138,11 @@ class LogScan:
             elif raw.value is None:
                 self._commits[raw.key].add(offset, at_ms, None, raw.offset)
             else:
-                committed, commit_ms = read_commit(raw.key, raw.value)
+                committed, commit_ms, is_reset = read_commit(raw.key, raw.value)
                 at = at_ms if batch.is_transactional else commit_ms
                 self._commits[raw.key].add(offset, at, committed, raw.offset)
+                if is_reset:
+                    self._commits[raw.key].reset_times.append(at)
 
 
 def _iter_records(data: bytes, batch: RecordBatch, body: bytes | None) -> Iterator[RawRecord]:

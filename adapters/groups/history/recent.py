@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable
 from itertools import pairwise
 from typing import Final, NamedTuple
 
@@ -51,24 +50,15 @@ def recent_commit_age(log: GroupLog, topics: Collection[str]) -> float | None:
     return max(0, log.read_at - at_ms) / 1000 if at_ms > since_ms else None
 
 
-def commit_rhythm(
-    log: GroupLog, partitions: Iterable[TopicPartition], resets: Mapping[TopicPartition, Iterable[int]]
-) -> CommitRhythm | None:
-    """Return the rhythm of a consumer that commits one of the partitions regularly and is not overdue.
-
-    `resets` holds the offsets that are known to come from resets, each of which explains one commit.
-    """
+def commit_rhythm(log: GroupLog, partitions: Iterable[TopicPartition]) -> CommitRhythm | None:
+    """Return the rhythm of a consumer that commits one of the partitions regularly and is not overdue."""
     since_ms = _window_start(log)
-    for key in partitions:
-        unmatched = Counter[int | None](resets.get(key, ()))
-        times = []
-        for commit in log.commits.get(key, ()):
-            if commit.at_ms <= since_ms or commit.offset is None:
-                continue
-            if unmatched[commit.offset]:
-                unmatched[commit.offset] -= 1
-            else:
-                times.append(commit.at_ms)
+    for commits in (log.commits[key] for key in partitions if key in log.commits):
+        times = [
+            one.at_ms
+            for one in commits
+            if one.at_ms > since_ms and one.offset is not None and one.at_ms not in commits.reset_times
+        ]
         if (rhythm := _rhythm(times, log.read_at)) is not None:
             return rhythm
     return None

@@ -10,6 +10,8 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 
+RESET_MARKER: Final = "ktui"
+"""The metadata that tells a reset from a consumer's commit. It must be valid base64, which Kafka Streams decodes."""
 _MIN_VERSION: Final = 5
 """Earlier versions require a retention time with each commit."""
 _LAST_BY_NAME: Final = 9
@@ -24,7 +26,7 @@ async def commit_offsets(
     """Commit offsets for an empty group and return the result for each partition. Partition errors are not raised."""
     by_topic: dict[str, list[Mapping[str, object]]] = {}
     for (topic, index), offset in offsets.items():
-        row = {"partition_index": index, "committed_offset": offset, "committed_metadata": ""}
+        row = {"partition_index": index, "committed_offset": offset, "committed_metadata": RESET_MARKER}
         by_topic.setdefault(topic, []).append(row)
     request = {
         "group_id": group,

@@ -170,15 +170,23 @@ async def _apply_plans(
     any request is sent.
     """
     codes = []
+    applied = []
     remaining = list(plans)
     try:
         while remaining:
             plan = remaining.pop(0)
             typed = plan.confirmation.expected
-            codes.append(await execute_change(executor, plan, confirmed=typed, print_result=print_result))
+            is_deferred = len(plans) > 1 and not executor.is_dry_run
+            sent = plan.operation.deferring_wait(plan) if is_deferred else plan
+            codes.append(await execute_change(executor, sent, confirmed=typed, print_result=print_result))
+            if is_deferred and codes[-1] == ExitCode.DONE:
+                applied.append(plan.change)
     finally:
         if remaining:
             print_error(f"not changed: {safe(', '.join(plan.name for plan in remaining))}")
+    for message in await plans[0].operation.check_lasting(executor.admin, applied):
+        print_error(safe(message))
+        codes.append(ExitCode.UNKNOWN)
     return max(codes)
 
 

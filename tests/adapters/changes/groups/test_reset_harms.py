@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import time
 from array import array
 from contextlib import asynccontextmanager
@@ -10,12 +11,15 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.changes.batch import ChangeBatch
 from ktui.adapters.changes.executor import ChangeExecutor
-from ktui.adapters.changes.groups import recent_commits
+from ktui.adapters.changes.groups import recent_commits, reset_harms
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget, reset_from_file
 from ktui.adapters.changes.harms import HarmKind
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import GuardError
@@ -23,7 +27,7 @@ from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.model import Generation, GroupLog
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.groups import changing
-from tests.adapters.changes.groups.sample_commits import NOW
+from tests.adapters.changes.groups.sample_commits import NOW, log_commits
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 ORDERS = ("orders", 0)
@@ -111,16 +115,14 @@ async def test_reset_is_a_harm_only_while_regular_commits_continue(
     assert [harm.kind for harm in harms] == [HarmKind.CONFLICT_WITH_CONSUMER] * is_harm
 
 
-@pytest.mark.slow
-async def test_loop_of_own_resets_is_not_taken_for_a_consumer(executor, committed, paths):
-    for _ in range(3):
-        await executor.apply(await executor.plan(ResetOffsets("job", ResetTarget.SHIFT, 1)), typed="yes")
-    with paths.audit.open("a") as file:
-        file.write('{"operation":"reset-offsets","pha')
-    committed((11, 6, 1), (41, 42, 43))
-    assert not (await executor.plan(EARLIEST)).harms
-    committed((26, 21, 16, 11, 6, 1), (41, 42, 43, 43, 43, 43))
-    assert (await executor.plan(EARLIEST)).harms
+@pytest.mark.parametrize("is_reset", [True, False])
+async def test_loop_of_resets_from_any_machine_is_not_taken_for_a_consumer(cluster, executor, is_reset):
+    await executor.apply(await executor.plan(ResetOffsets("job", ResetTarget.SHIFT, 1)), typed="yes")
+    (request,) = (request for api, request in cluster.requests if api is ApiKey.OFFSET_COMMIT)
+    marker = request.topics[0].partitions[0].committed_metadata
+    assert base64.b64decode(marker, validate=True)  # Kafka Streams decodes it.
+    log_commits(cluster, "job", ORDERS, (11, 6, 1), marker if is_reset else "")
+    assert bool((await executor.plan(EARLIEST)).harms) is not is_reset
 
 
 @pytest.mark.slow
@@ -130,6 +132,69 @@ async def test_commits_that_become_regular_during_the_review_stop_the_reset(exec
     committed((11, 6, 1))
     with pytest.raises(GuardError, match="a harm has appeared"):
         await executor.apply(as_reviewed(plan), typed="yes")
+
+
+@pytest.mark.parametrize("has_moves", [True, False])
+async def test_reset_that_leaves_out_an_offline_partition_is_incomplete(cluster, executor, has_moves):
+    cluster.put("orders", ((1,), (2,)), leaderless=(1,))
+    cluster.groups["job"] = {ORDERS: 40 * has_moves, ("orders", 1): 20}
+    outcome = await executor.apply(await executor.plan(EARLIEST), typed="yes")
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert "partitions are offline: orders" in outcome.message
+    assert cluster.groups["job"] == {ORDERS: 0, ("orders", 1): 20}
+
+
+async def test_offsets_of_a_deleted_topic_do_not_make_a_reset_incomplete(cluster, executor):
+    cluster.groups["job"]["deleted", 0] = 20
+    assert (await executor.apply(await executor.plan(EARLIEST), typed="yes")).is_done
+
+
+@pytest.fixture
+def waits(cluster, monkeypatch):
+    """Hide `__consumer_offsets`, and return the mock that replaces the wait after a reset."""
+    log_commits(cluster, "job", ORDERS, ())
+    cluster.hidden.add(OFFSETS_TOPIC)
+    sleep = AsyncMock()
+    monkeypatch.setattr(reset_harms, "asyncio", SimpleNamespace(sleep=sleep))
+    return sleep
+
+
+@pytest.mark.parametrize("is_readable", [True, False])
+async def test_offsets_are_read_again_only_if_the_commits_are_unreadable(
+    cluster, executor, waits, is_readable
+):
+    if is_readable:
+        cluster.hidden.clear()
+    plan = await executor.plan(EARLIEST)
+    assert any("needs Read on topic __consumer_offsets" in text for text in plan.warnings) is not is_readable
+    assert (await executor.apply(plan, typed="yes")).is_done
+    assert waits.await_count == (not is_readable)
+
+
+@pytest.mark.parametrize("is_member", [True, False])
+async def test_new_commit_fails_the_reset_unless_a_member_has_made_it(cluster, executor, waits, is_member):
+    def commit(seconds: float) -> None:
+        cluster.groups["job"][ORDERS] = 41
+        if is_member:
+            cluster.join("job")
+
+    waits.side_effect = commit
+    assert (await executor.apply(await executor.plan(EARLIEST), typed="yes")).is_done is is_member
+
+
+async def test_batch_in_the_console_waits_once_and_names_the_overwritten_group(cluster, executor, waits):
+    waits.side_effect = lambda seconds: cluster.groups["job"].update({ORDERS: 41})
+    batch = ChangeBatch(tuple(ResetOffsets(group, ResetTarget.EARLIEST) for group in ("job", "other")))
+    outcome = await batch.apply(executor, await batch.plan(executor))
+    assert (outcome.state, waits.await_count) == (OutcomeState.INCOMPLETE, 1)
+    assert outcome.message.startswith("The reset of job was overwritten")
+
+
+@pytest.mark.parametrize(("offset", "code"), [(100, 0), (41, 4)])
+async def test_command_waits_once_for_all_groups(cluster, reset_all, waits, offset, code):
+    waits.side_effect = lambda seconds: cluster.groups["job"].update({ORDERS: offset})
+    assert await reset_all("job", "other") == code
+    assert waits.await_count == 1
 
 
 @pytest.fixture

@@ -23,7 +23,7 @@ KEY = b"\0\1\0\1g\0\1t\0\0\0\7"
     ],
 )
 def test_offset_and_timestamp_are_decoded_from_every_version_of_the_commit_record(value: bytes) -> None:
-    assert read_commit(KEY, value) == (42, 99)
+    assert read_commit(KEY, value) == (42, 99, False)
     with pytest.raises(ProtocolError):
         read_commit(KEY, value[:12])
 
