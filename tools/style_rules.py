@@ -24,6 +24,8 @@ OLD_TERMS: Final = re.compile(
     r"|standing|story|stories|stretch(es)?|surroundings|tells?|thing|told|trouble[sd]?|undone|wish)(_|$)"
 )
 """Words that readers need a glossary for."""
+HARM_RESULT: Final = re.compile(r"\b(Findings|Harm|HarmCheck|Unmeasured)\b")
+OPTIONAL_READS: Final = ("best_effort", "best_effort_each", "unknown_to_none")
 TEST_FILE_IMPORT: Final = re.compile(
     r"^\s*(?:from|import) tests[\w.]*(?:\.| import (?:\([^)]*?|[\w, ]*?))\btest_\w+", re.MULTILINE
 )
@@ -87,9 +89,20 @@ def _import_faults(node: ast.AST, root: Path, importable: set[str]) -> Iterator[
 def _statement_faults(node: ast.AST) -> Iterator[str]:
     if _is_packed(node):
         yield "independent assignments are packed into one. Give each its own line"
+    if _discards_failed_read(node):
+        yield "a harm check must read with read_evidence, so that a failed read cannot pass for no harm"
     for name in _declared_names(node):
         if OLD_TERMS.search(name.lower()):
             yield f"{name} uses an obsolete term. Use the terms of Kafka and Python"
+
+
+def _discards_failed_read(node: ast.AST) -> bool:
+    """Return whether a function that returns harms uses a read whose failure has no reason."""
+    if not isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) or node.returns is None:
+        return False
+    if not HARM_RESULT.search(ast.unparse(node.returns)):
+        return False
+    return any(isinstance(part, ast.Name) and part.id in OPTIONAL_READS for part in ast.walk(node))
 
 
 def _is_packed(node: ast.AST) -> bool:

@@ -29,6 +29,11 @@ def check(tmp_path):
         ("import psutil", "import yaml, tomli_w, json", "psutil is not a dependency"),
         ("def f():\n    from pytest import mark", "def f():\n    from kio import static", "pytest is not a"),
         ("from ktui.shared import _name", "from ktui import _module", "ktui.shared._name is private"),
+        (
+            "def f() -> Findings: best_effort()",
+            "def f() -> str: best_effort()",
+            "must read with read_evidence",
+        ),
         ("a, b = 1, 2", "a, b = b, a", "packed into one"),
         ("def f(*, folder): ...", "def f(*, directory): ...", "folder uses an obsolete term"),
         ("self.last_news = 1", "self.newest = 1", "last_news uses an obsolete term"),
