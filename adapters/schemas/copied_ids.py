@@ -54,8 +54,9 @@ class Specimen(NamedTuple):
 class UnresolvedSchemaError(Exception):
     """Raised for a line whose schema must first be looked up, which blocks."""
 
-    def __init__(self, specimen: Specimen) -> None:
+    def __init__(self, ids: CopiedIds, specimen: Specimen) -> None:
         super().__init__(f"line {specimen.line}: schema {specimen.source.id} has not been looked up")
+        self.ids = ids
         self.specimen = specimen
 
 
@@ -88,7 +89,7 @@ class CopiedIds:
         if target_id is None and not self._is_given_up:
             topic = str(document.get("topic") or self.topic)
             raise UnresolvedSchemaError(
-                Specimen(source, reference, data, digest_of(decoded, part), topic, line)
+                self, Specimen(source, reference, data, digest_of(decoded, part), topic, line)
             )
         if not isinstance(target_id, int) or target_id == source.id:
             return data, headers

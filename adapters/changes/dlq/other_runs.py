@@ -10,16 +10,16 @@ import asyncio
 import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from functools import partial
 from itertools import count
 from typing import Final
 
 from ktui.adapters.changes.dlq.plan_text import format_dead_letter_count, format_superseded
 from ktui.adapters.changes.dlq.selection import SendBack, SendBackSelection, fingerprint
-from ktui.adapters.changes.harms import Harm, HarmKind
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
+from ktui.adapters.changes.harms import HARMLESS, Findings, Harm, HarmKind, IfUnmeasured, Unmeasured
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.transactions import Transaction, describe_transactions
@@ -37,35 +37,36 @@ _SCAN_BUDGET_S: Final = 3.0
 _BLOCK_OFFSETS: Final = 2_000
 
 
-async def check_other_runs(
-    admin: BrokerAdmin, change: SendBack, choice: SendBackSelection
-) -> tuple[list[Harm], list[str]]:
-    """Return a harm for each target that already has selected records, and a warning for each that may have."""
+async def check_other_runs(admin: BrokerAdmin, change: SendBack, choice: SendBackSelection) -> Findings:
+    """Check whether a target already has selected records. Duplicates lose nothing, so a doubt is only a warning."""
     if not choice.fingerprints or (change.resends and change.only is not None):
-        return [], []
-    last = await best_effort(_last_transaction(admin.client, change.transactional_id))
+        return HARMLESS
+    name = change.transactional_id
+    last = await read_evidence(
+        _last_transaction(admin.client, name), f"the state of {name}", f"Describe on transactional ID {name}"
+    )
     if last is None:
-        return [], []
-    if last is UNKNOWN:  # The targets are the only other evidence.
+        return HARMLESS
+    if isinstance(last, Unread):  # The targets are the only other evidence.
         started_at = None
     elif choice.history and covers_all_runs(choice.journal, last.producer_id, last.producer_epoch):
-        return [], []
+        return HARMLESS
     else:
-        started_at = (
-            last.started_at
-        )  # A run that began no transaction has erased the time of the run before it.
+        started_at = last.started_at
+    # A run that began no transaction has erased the time of the run before it.
     last_run_ms = int((started_at or time.time()) * 1_000)
     scans = [_TargetScan(admin, target.topic, choice) for target in choice.written_to]
     await gather_all(scan.run(last_run_ms) for scan in scans)
-    harms = [scan.harm() for scan in scans if scan.found]
-    were = "may have been" if last is UNKNOWN else "were"
-    warnings = [
-        f"Dead letters from {change.topic} {were} sent back before, and {scan.name} could not be read in full. "
-        "Any that another user or machine sent will be duplicated."
+    were = "may have been" if isinstance(last, Unread) else "were"
+    doubt = (
+        f"Dead letters from {change.topic} {were} sent back before. Any that another user or machine sent will be "
+        "duplicated."
+    )
+    return tuple(
+        scan.harm() if scan.found else scan.unmeasured(doubt)
         for scan in scans
-        if not (scan.found or scan.is_complete)
-    ]
-    return harms, warnings
+        if scan.found or not scan.is_complete
+    )
 
 
 async def _last_transaction(client: KafkaClient, transactional_id: str) -> Transaction | None:
@@ -100,6 +101,7 @@ class _TargetScan:
         self.name = topic.name
         self.found: set[RecordId] = set()
         self.is_complete = False
+        self._is_denied = False
         self._log = TopicLog(admin, topic)
         self._wanted = choice.fingerprints.get(topic.name, {})
         self._own = {
@@ -113,10 +115,13 @@ class _TargetScan:
         """Read as much as the time allows, nearest to the last run first."""
         timestamps = (timestamp for ids in self._wanted.values() for _, _, timestamp in ids)
         oldest_ms = max(0, min(timestamps, default=last_run_ms + 1))
-        with suppress(AdapterError, TimeoutError):
+        try:
             if oldest_ms <= last_run_ms:
                 async with asyncio.timeout(_SCAN_BUDGET_S):
                     await self._read(oldest_ms, last_run_ms)
+        except (AdapterError, TimeoutError) as error:
+            self._is_denied = isinstance(error, AuthorizationError)
+        else:
             self.is_complete = not (self._log.faults or self._log.damage)
 
     async def _read(self, oldest_ms: int, last_run_ms: int) -> None:
@@ -143,6 +148,11 @@ class _TargetScan:
         if times_sent_back(record.headers) and (record.partition, record.offset) not in self._own:
             same: Sequence[RecordId] = self._wanted.get(fingerprint(record), ())
             self.found.update(record_id for record_id in same if record_id[2] <= record.timestamp)
+
+    def unmeasured(self, message: str) -> Unmeasured:
+        cause = None if self._is_denied else "the search did not finish"
+        unread = Unread(f"all recent records of {self.name}", f"Read on topic {self.name}", cause)
+        return Unmeasured(Harm(HarmKind.DUPLICATE_RECORDS, message, self.name), unread, IfUnmeasured.WARN)
 
     def harm(self) -> Harm:
         amount = f"{'' if self.is_complete else 'at least '}{format_dead_letter_count(len(self.found))}"

@@ -31,13 +31,13 @@ from ktui.adapters.changes.dlq.selection import (
     select_dead_letters,
 )
 from ktui.adapters.changes.dlq.sender import RESUME_HINT, DeadLetterSender
-from ktui.adapters.changes.dlq.target_harms import check_targets, scan_for_newer_values
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.groups.readers import read_consumers
 from ktui.adapters.changes.harm_evidence import Unread
 from ktui.adapters.changes.harms import Findings, HarmCheck
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operations.send_back_harms import check_targets, scan_for_newer_values
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.topic_checks import require_topic
@@ -224,7 +224,7 @@ class SendBackOperation(Operation[SendBack]):
         choice.in_transactions = not change.without_transactions and await _may_use_transactions(
             admin, change
         )
-        duplicates, unchecked = await check_other_runs(admin, change, choice)
+        duplicates = await check_other_runs(admin, change, choice)
         harms = (*harms, *duplicates, *check_targets(choice))
         consumers = {
             target.topic.name: await read_consumers(context, target.topic) for target in choice.written_to
@@ -243,7 +243,6 @@ class SendBackOperation(Operation[SendBack]):
                 *(text for topic in readers for text in remote_metadata_warnings(topic)),
                 *plan_text.plan_warnings(change, choice, readers),
                 *dict.fromkeys(text for _, warnings in consumers.values() for text in warnings),
-                *unchecked,
                 *_superseded_notes(choice),
                 *faults,
                 *_missing_cause_warnings(change, choice),

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field
 from functools import partial
 from itertools import chain, compress, repeat
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Protocol
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
@@ -29,7 +29,6 @@ from ktui.frozen import frozen
 
 if TYPE_CHECKING:
     from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
-    from ktui.adapters.schemas.copied_ids import CopiedIds
 
 MAX_LINE_BYTES: Final = 256 << 20
 """The maximum length of an input line. No broker would accept a larger record."""
@@ -74,6 +73,19 @@ class InvalidLineError(ConfigError):
     def __init__(self, number: int, reason: str) -> None:
         super().__init__(f"line {number}: {reason}")
         self.number = number
+
+
+class IdTranslator(Protocol):
+    """A source of the schema IDs that a copied key or value needs in its target."""
+
+    def translate(
+        self,
+        document: Mapping[str, Any],
+        part: RecordPart,
+        data: bytes | None,
+        headers: tuple[Header, ...],
+        line: int,
+    ) -> tuple[bytes | None, tuple[Header, ...]]: ...
 
 
 @frozen
@@ -175,7 +187,7 @@ class JsonLineParser:
     """The schema encoders, if any. With them, keys and values may be any JSON."""
     warn: Callable[[int, str], None] = field(default=lambda number, warning: None, compare=False)
     """Receives the line number and a warning for a line that is valid but suspicious."""
-    copied_ids: CopiedIds | None = field(default=None, compare=False)
+    copied_ids: IdTranslator | None = field(default=None, compare=False)
     """The target registry's schema IDs, for the keys and values that no encoder writes."""
 
     def max_line_bytes(self, largest_record: int) -> int:

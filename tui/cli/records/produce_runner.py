@@ -123,6 +123,7 @@ class InputRecords:
                     yield item
                 raise
             except UnresolvedSchemaError as error:
+                ids = error.ids
                 specimen = error.specimen
             else:
                 if records:
@@ -133,9 +134,7 @@ class InputRecords:
             async for item in self._parse(lines[: specimen.line - first_number]):
                 yield item
             lines = lines[specimen.line - first_number :]
-            assert isinstance(self.lines, JsonLineParser)
-            assert self.lines.copied_ids is not None
-            if harms := harms_to_confirm(await resolve_copied_schema(self.lines.copied_ids, specimen)):
+            if harms := harms_to_confirm(await resolve_copied_schema(ids, specimen)):
                 yield harms
 
     def _check_length(self, buffer: bytearray, line_number: int) -> None:
