@@ -17,6 +17,7 @@ from confluent_kafka import KafkaError, Producer
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.sandbox_command import environment
+from tests.support.clients.dead_letters import connect_headers
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.broker_probe import BrokerProbe
 from tests.support.clusters.factory import running_sandbox
@@ -117,7 +118,12 @@ def test_jobs_in_new_containers_block_no_request_handler(sandbox: Sandbox, tmp_p
         return run(state, *command.split(), "-b", sandbox.bootstrap_servers, lines=lines)
 
     reset = f"group reset billing --topic {TOPIC} --to-earliest --execute"
-    assert job(f"topic create large --partitions 1 --config max.message.bytes={1 << 22}").returncode == 0
+    limit = {"max.message.bytes": str(1 << 22)}
+    Librdkafka(sandbox.bootstrap_servers).create("large", assignment=[[1, 2]], settings=limit)
+    Librdkafka(sandbox.bootstrap_servers).create("dlq", assignment=[[1, 2]])
+    producer = Producer({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
+    producer.produce("dlq", b"failed", headers=list(connect_headers("large", 0, 0, "X", "no")))
+    assert producer.flush(SERVER_PATIENCE_S) == 0
     for _ in range(8):  # Each broker fetches its block of producer IDs from ZooKeeper.
         assert job(f"produce {TOPIC}", "beat\n").returncode == 0
     assert (ran := job(reset)).returncode == 0, ran.stderr
@@ -133,12 +139,12 @@ def test_jobs_in_new_containers_block_no_request_handler(sandbox: Sandbox, tmp_p
         (f"topic keys {TOPIC}", ""),
         (f"topic traffic {TOPIC}", ""),
         ("partition list", ""),
-        ("partition elect", ""),
+        ("partition elect --all-topic-partitions", ""),
         ("broker list", ""),
         ("group list", ""),
         ("group describe billing", ""),
         (reset, ""),
-        (f"dlq send-back {TOPIC} --to large", ""),
+        ("dlq send-back dlq --no-transactions --wait 0 --execute", ""),
         ("status", ""),
     ):
         ran = job(command, lines)

@@ -213,6 +213,6 @@ def test_upgrade_check_reads_the_discovered_ensemble_or_exits_2(site, tmp_path):
         zookeeper.start()
         zookeeper.create("/migration", b'{"kraft_metadata_offset": 500, "kraft_metadata_epoch": 1}')
         zookeeper.stop()
-    for route, code, finding in (("readable", 1, "migration-znode"), ("refused", 2, "zookeeper")):
+    for route, code, finding in (("readable", 1, "migration-znode"), ("refused", 2, "zookeeper-unknown")):
         found = check(route)
         assert (found[0], finding in found[1]) == (code, True), found
