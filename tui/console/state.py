@@ -104,8 +104,8 @@ class ConsoleState:
     def take(self, state: ClusterState) -> bool:
         """Store a new cluster state, and return whether it is displayed, which it is unless the screen is paused."""
         cluster_id = state.snapshot.cluster_id
-        is_news = cluster_id != self.newest.cluster_id or self.settings.lacks_advertisement(cluster_id)
-        if self.player is None and cluster_id is not None and is_news:
+        has_changed = cluster_id != self.newest.cluster_id or self.settings.lacks_advertisement(cluster_id)
+        if self.player is None and cluster_id is not None and has_changed:
             self.settings = self.settings.for_cluster(cluster_id)
         self._newest = state
         self.memory.follow(state)
