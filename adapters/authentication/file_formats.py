@@ -13,12 +13,14 @@ _SERVER_KEYS: Final = frozenset({
     "inter.broker.listener.name", "security.inter.broker.protocol", "listener.security.protocol.map",
 })  # fmt: skip
 _CLIENT_KEYS: Final = ("security.protocol", "bootstrap.servers")
+CREDENTIAL_KEYS: Final = ("sasl.username", "sasl.password")
+"""Only librdkafka has these properties, and its files have no escapes."""
 _UNDOTTED_CLIENT_KEYS: Final = frozenset({"acks", "retries", "debug"})
 
 
 def read_client_properties(path: str | Path) -> Mapping[str, PropertyEntry]:
     """Read the entries of a client's file. Raises ConfigError if it is unreadable or in another format."""
-    return read_properties(path, known=_CLIENT_KEYS, advise=_advice)
+    return read_properties(path, known=_CLIENT_KEYS, literal=CREDENTIAL_KEYS, advise=_advice)
 
 
 def _advice(format_name: str) -> str:

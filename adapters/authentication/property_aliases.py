@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.authentication.config_providers import ConfigProviders
-from ktui.adapters.authentication.file_formats import is_server_config, misread_reason
+from ktui.adapters.authentication.file_formats import CREDENTIAL_KEYS, is_server_config, misread_reason
 from ktui.adapters.authentication.jaas import LoginModule, format_jaas
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key
@@ -39,7 +39,6 @@ _PLAINTEXT_VALUE: Final = re.compile(r"\W*PLAINTEXT\W*", re.IGNORECASE)
 _CA_LOCATION: Final = "ssl.ca.location"
 SYSTEM_CAS: Final = (_CA_LOCATION, "probe")
 """The property and value with which librdkafka uses the system's CAs."""
-_CREDENTIAL_KEYS: Final = ("sasl.username", "sasl.password")
 KEYTAB: Final = "sasl.kerberos.keytab"
 _PRINCIPAL: Final = "sasl.kerberos.principal"
 _SERVICE: Final = "sasl.kerberos.service.name"
@@ -105,7 +104,7 @@ def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str
 
     `bad` builds the error to raise if only one of `sasl.username` and `sasl.password` is set.
     """
-    user, password = (entries.pop(name, None) for name in _CREDENTIAL_KEYS)
+    user, password = (entries.pop(name, None) for name in CREDENTIAL_KEYS)
     if "sasl.jaas.config" in entries:
         return
     if user is None and password is None:
@@ -115,7 +114,7 @@ def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str
     if user is None or password is None:
         if not is_used:
             return
-        missing, given = _CREDENTIAL_KEYS if user is None else reversed(_CREDENTIAL_KEYS)
+        missing, given = CREDENTIAL_KEYS if user is None else reversed(CREDENTIAL_KEYS)
         raise bad(given, f"{missing} must also be set")
     mechanism = entries.get("sasl.mechanism", PropertyEntry("PLAIN", user.line))
     entries.setdefault("sasl.mechanism", mechanism)
@@ -129,7 +128,7 @@ def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str
             raise bad(f"sasl.{name}", str(error)) from None
     login_module = LoginModule(f"org.apache.kafka.common.security.{module}", options)
     entries["sasl.jaas.config"] = PropertyEntry(
-        format_jaas(login_module), password.line, name=" and ".join(_CREDENTIAL_KEYS)
+        format_jaas(login_module), password.line, name=" and ".join(CREDENTIAL_KEYS)
     )
 
 

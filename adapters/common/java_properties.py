@@ -62,23 +62,33 @@ def read_properties(
     path: str | Path,
     *,
     known: Collection[str] = (),
+    literal: Collection[str] = (),
     advise: Callable[[str], str] = lambda _: "Write each property as KEY=VALUE",
 ) -> Mapping[str, PropertyEntry]:
     """Read a UTF-8 properties file and return its entries by key. If a key is repeated, the last entry wins.
 
     Raises ConfigError if the file cannot be read or parsed, or is in another format. `advise` returns what to do
-    about a format. One of the lowercase `known` keys shows that the file is what the caller expects.
+    about a format. One of the lowercase `known` keys shows that the file is what the caller expects. The values
+    of the `literal` keys have no escapes.
     """
     from ktui.adapters.common.other_formats import find_other_format
 
     text = read_text(path, largest=MAX_PROPERTIES_BYTES)
-    entries = parse_properties(text, str(path))
+    entries = parse_properties(_escape_literal_values(text, literal), str(path))
     if any(normalize_key(key) in known for key in entries):
         return entries
     if (found := find_other_format(text, [entry.line for entry in entries.values()])) is not None:
         name, line = found
         raise ConfigError(f"{path}: line {line} looks like {name}, not Java properties. {advise(name)}")
     return entries
+
+
+def _escape_literal_values(text: str, keys: Collection[str]) -> str:
+    """Double the backslashes on the lines of these keys, so that they neither escape nor continue anything."""
+    if not keys:
+        return text
+    line = rf"(?im)^(?<!\\\n)[ \t]*(?:{'|'.join(map(re.escape, keys))})[ \t]*=.*"
+    return re.sub(line, lambda found: found[0].replace("\\", "\\\\"), _LINE_END.sub("\n", text))
 
 
 def read_broker_properties(path: str | Path) -> Mapping[str, PropertyEntry]:

@@ -17,7 +17,7 @@ from ktui.adapters.authentication.config_providers import (
     USUAL_ALIASES,
     ConfigProviders,
 )
-from ktui.adapters.authentication.file_formats import is_server_config
+from ktui.adapters.authentication.file_formats import CREDENTIAL_KEYS, is_server_config
 from ktui.adapters.authentication.security import PasswordLogin
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry
@@ -39,8 +39,10 @@ punctuation.
 """
 _SECURITY_SETTING: Final = re.compile(r"(?:^|\.)(?P<name>(?:security\.protocol|(?:sasl|ssl)\.[\w.]+))$")
 _MODULE: Final = re.compile(r"\b(?P<name>Plain|Scram)LoginModule\b")
-_LINE_CONTINUATION: Final = re.compile(r"(?<!\\)((?:\\\\)*)\\(?:\r\n?|\n)")
-"""A backslash that continues a line, in a properties file or in a shell."""
+_LINE_CONTINUATION: Final = re.compile(
+    rf"(?m)(^[ \t]*(?:{'|'.join(map(re.escape, CREDENTIAL_KEYS))})[ \t]*=.*)|(?<!\\)((?:\\\\)*)\\(?:\r\n?|\n)"
+)
+"""A backslash that continues a line, in a properties file or in a shell. Credentials have no escapes."""
 _HTTP_URL: Final = re.compile(r"^https?://(?P<place>[^/]+)/.*$")
 _URL_CREDENTIALS: Final = re.compile(r"(?:^\W*+(?>(?P<web>https?://)?)|(?<=@)(?P<place>[^\s,;@]++))[^@]*@")
 """The credentials before an `@`, with any address that precedes them. A password may contain any address separator."""
@@ -128,7 +130,7 @@ def _parse_settings(text: str) -> dict[str, str]:
     settings: dict[str, str] = {}
     lists: list[list[str]] = []
     is_list = False
-    for line in _LINE_CONTINUATION.sub(r"\1", text).splitlines():
+    for line in _LINE_CONTINUATION.sub(r"\1\2", text).splitlines():
         setting = _SETTING.match(line)
         if setting is None:
             item = _ITEM.match(line) if is_list else None
