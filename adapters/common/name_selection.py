@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ktui.adapters.common.topic_patterns import is_pattern, matches
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.topic_patterns import is_pattern, matches, topic_pattern_error
 
 
 class SelectedNames(NamedTuple):
@@ -37,8 +38,15 @@ def select_names(words: Iterable[str], known: Iterable[str], *, ignore_case: boo
 
 
 def select_topic_names(words: Iterable[str], known: Iterable[str]) -> SelectedNames:
-    """Return `select_names` for words that may also be comma-separated lists."""
-    return select_names(split_topic_lists(words), known)
+    """Return `select_names` for words that may also be comma-separated lists.
+
+    Raises ConfigError for another syntax, such as `tmp.{a,p*}`, whose parts could select other topics.
+    """
+    entries = split_topic_lists(words)
+    if any(map(is_pattern, entries)):
+        for error in filter(None, map(topic_pattern_error, entries)):
+            raise ConfigError(error)
+    return select_names(entries, known)
 
 
 def split_topic_lists(words: Iterable[str]) -> list[str]:

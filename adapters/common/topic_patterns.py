@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from fnmatch import fnmatchcase
 from typing import Final
 
 _MAX_OPTIONAL_WILDCARDS: Final = 4
+_FOREIGN_CHARACTER: Final = re.compile(r"[^a-zA-Z0-9._*?\[\]!-]")
+_CLASS: Final = re.compile(r"\[!?[^\[\]]+\]")
 
 
 def matches(pattern: str, topic: str, *, ignore_case: bool = True) -> bool:
@@ -13,7 +16,17 @@ def matches(pattern: str, topic: str, *, ignore_case: bool = True) -> bool:
 
     Case is ignored by default, so that guards cannot be bypassed by case.
     """
+    pattern = pattern.replace("[^", "[!")  # To fnmatch, the caret is a member of the class.
     return fnmatchcase(topic.lower(), pattern.lower()) if ignore_case else fnmatchcase(topic, pattern)
+
+
+def topic_pattern_error(pattern: str) -> str | None:
+    """Return why the text is neither a topic name nor a pattern, or None if it may be one."""
+    if found := _FOREIGN_CHARACTER.search(pattern):
+        return f"{pattern!a}: no topic name contains {found[0]!a}. The wildcards are *, ?, [12] and [!12]."
+    if not set("[]").isdisjoint(_CLASS.sub("", pattern)):
+        return f"{pattern!a} has an unmatched bracket. Write a set of characters without commas, as in [12]."
+    return None
 
 
 def is_pattern(word: str) -> bool:

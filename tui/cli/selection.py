@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 
 from ktui.adapters.common.name_selection import (
     SelectedNames,
-    select_names,
     select_topic_names,
     split_topic_lists,
 )
@@ -36,7 +35,7 @@ async def expand_patterns(
     """Replace each pattern with its topics. Names pass unchecked, and the topics are listed only for a pattern."""
     entries = split_topic_lists(words)
     known = await list_names() if any(map(is_pattern, entries)) else ()
-    return select_names(entries, {*known, *(entry for entry in entries if not is_pattern(entry))})
+    return select_topic_names(entries, {*known, *(entry for entry in entries if not is_pattern(entry))})
 
 
 def unmatched_errors(noun: str, unmatched: Collection[str], known: Collection[str] = ()) -> list[str]:

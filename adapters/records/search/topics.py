@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.name_selection import select_names, split_topic_lists, unmatched_message
+from ktui.adapters.common.name_selection import select_topic_names, split_topic_lists, unmatched_message
 from ktui.adapters.common.topic_patterns import is_pattern
 
 MAX_SEARCH_TOPICS: Final = 500
@@ -29,7 +29,7 @@ def match_topics(text: str, known: Iterable[str]) -> list[str]:
 
     Raises ConfigError if an entry matches nothing or if too many topics match.
     """
-    found, unmatched = select_names(split_topic_list(text), known)
+    found, unmatched = select_topic_names(split_topic_list(text), known)
     if unmatched:
         raise NoMatchingTopicsError(unmatched_message("Topic", unmatched[0]))
     if not found:

@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import click
 import pytest
 
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.name_selection import select_names, select_topic_names
 from ktui.adapters.rates.keys import MeasuredRate, RateMethod
+from ktui.adapters.records.search.topics import match_topics
 from ktui.tui.cli import text_table
 from ktui.tui.cli.reports.printer import column_lines
 from ktui.tui.cli.selection import expand_patterns
@@ -85,3 +88,19 @@ def test_each_topic_takes_one_line_at_80_columns_if_its_name_can(length, extra_l
     assert max(map(len, lines)) <= 80
     assert len([line for line in lines if not line.startswith("No room")]) == 4 + extra_lines
     assert lines[-1].startswith("No room") is (length in (45, 60))
+
+
+@pytest.mark.parametrize("pattern", ["tmp-[^p]*", "tmp.{a,p*,c}", "tmp-[a,p*,c]", "(tmp|p).*"])
+async def test_every_selection_of_topics_refuses_another_syntax(pattern: str) -> None:
+    known = ["tmp-dev", "tmp-prod", "payments"]
+    with pytest.raises(ConfigError, match=r"wildcards|bracket"):
+        select_topic_names([pattern], known)
+    with pytest.raises(ConfigError, match=r"wildcards|bracket"):
+        match_topics(pattern, known)
+    with pytest.raises(ConfigError, match=r"wildcards|bracket"):
+        await expand_patterns([pattern], AsyncMock(return_value=known))
+
+
+def test_negated_class_excludes_its_characters() -> None:
+    assert select_topic_names(["tmp-[!p]*"], ["tmp-dev", "tmp-prod"]).names == ["tmp-dev"]
+    assert select_names(["job-[^p]*"], ["job-dev", "job-prod"]).names == ["job-dev"]

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Sequence
-from typing import Final
 
 import click
 
@@ -13,11 +11,10 @@ from ktui.adapters.changes.topic_checks import TopicMissingError
 from ktui.adapters.changes.topic_matching import matching_topics
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.common.topic_patterns import topic_pattern_error
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.run_change import execute_change, validate_change
-
-_FOREIGN_CHARACTER: Final = re.compile(r"[^a-zA-Z0-9._*?\[\]!-]")
 
 
 def parse_patterns(given: Sequence[str]) -> tuple[str, ...]:
@@ -28,11 +25,8 @@ def parse_patterns(given: Sequence[str]) -> tuple[str, ...]:
     if not all(text.strip() for text in given):
         raise click.UsageError("--match: must not be empty.")
     for text in given:
-        if found := _FOREIGN_CHARACTER.search(text):
-            raise click.UsageError(
-                f"--match {text!r}: no topic name contains {found[0]!r}. The wildcards are *, ? and [12]. "
-                "Repeat --match for several patterns."
-            )
+        if error := topic_pattern_error(text):
+            raise click.UsageError(f"--match {error} Repeat --match for several patterns.")
     return tuple(dict.fromkeys(given))
 
 

@@ -170,13 +170,13 @@ async def test_topic_describe_escapes_control_characters_and_hides_secrets(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(describing, "fetch_details_of_topics", fake_details)
-    assert await describe_topics(stage.target, ["orders", "no\x1b[2Jpe"], as_json=False) == 1
+    assert await describe_topics(stage.target, ["orders", "no\x1bcpe"], as_json=False) == 1
     captured = capsys.readouterr()
     assert "1,234" in captured.out
     assert r"retention.ms=1\x1b[31m" in captured.out
     assert "a.secret=(hidden)" in captured.out
     assert "\x1b" not in captured.out + captured.err
-    assert r"No topic matches no\x1b[2Jpe" in captured.err
+    assert r"no\x1bcpe" in captured.err
 
 
 async def test_topic_describe_names_the_streams_application_that_owns_the_topic(
