@@ -55,7 +55,8 @@ class CliCommand(click.Command):
         if add_completions := ctx.meta.get(COMPLETION_HOOK):
             add_completions(ctx)
         forwarded = 0 if isinstance(self, click.Group) else ctx.meta.get(FORWARDED_ARG_COUNT, 0)
-        typed = self.native_args(ctx, args[forwarded:])
+        words = args[forwarded:]
+        typed = self.native_args(ctx, words)
         takes_extra = ctx.allow_extra_args
         ctx.allow_extra_args = True  # Click's error would not say what to do.
         rest = super().parse_args(ctx, self.native_args(ctx, args))
@@ -65,6 +66,7 @@ class CliCommand(click.Command):
 
                 raise extra_arguments_error(ctx, command_path(ctx), rest)
             self._check_repeats(ctx, typed)
+            self._check_words(ctx, words)
             if any(
                 "TOPIC" in (param.metavar or "") and ctx.params.get(param.name or "") for param in self.params
             ):
@@ -72,6 +74,9 @@ class CliCommand(click.Command):
 
                 check_topic_arguments(ctx, command_path(ctx))
         return rest
+
+    def _check_words(self, ctx: click.Context, args: list[str]) -> None:
+        """Raise UsageError if the order of the words shows a mistake. By default, any order is accepted."""
 
     def _check_repeats(self, ctx: click.Context, args: list[str]) -> None:
         """Warn about each option that lost a value. The values are omitted, because a URL may contain a password."""

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 import click
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.changes.stray_words import refuse_stray_words
 from ktui.tui.cli.context_keys import CHANGE_JSON, VALIDATE_ONLY
 from ktui.tui.cli.exits import print_note, run_command
 from ktui.tui.cli.help_pages import command_path
@@ -31,6 +32,8 @@ _PREFERRED_FLAGS: Final = {("moves", "--move"): "--assignment", ("keys", "--limi
 
 Both work, and the help lists these first.
 """
+_CONFIRMED_BY_NAME: Final = ("delete-topics", "delete-groups")
+"""The operations that a stray word cannot reach, because each name must be repeated."""
 _SECRET_SOURCES: Final = {
     "file": ("FILE", "from this file, which must be readable only by you"),
     "command": ("CMD", "from the output of this command"),
@@ -41,6 +44,11 @@ def match_option(verb: str) -> click.Option:
     """Return the option that selects the topics of a change by pattern."""
     text = f"{verb} the topics that match this case-sensitive pattern with * and ? (repeatable)."
     return click.Option(["--match", "patterns"], multiple=True, metavar="PATTERN", help=text)
+
+
+def validate_only_option() -> click.Option:
+    text = "Validate the change on the cluster without applying it."
+    return click.Option(["--validate-only", VALIDATE_ONLY], is_flag=True, help=text)
 
 
 class ChangeCommand(StrictCommand):
@@ -99,6 +107,10 @@ class ChangeCommand(StrictCommand):
                 *common,
             ]
         return super().get_params(ctx)
+
+    def _check_words(self, ctx: click.Context, args: list[str]) -> None:
+        if self._operation not in _CONFIRMED_BY_NAME:
+            refuse_stray_words(self, ctx, args)
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         """Build the change from the parsed parameters in `given` and apply it, or call the custom handler."""
@@ -190,8 +202,7 @@ def _safety_options(operation: Operation[Any]) -> Iterator[click.Parameter]:
     if text:
         yield click.Option(["--confirm", CONFIRMED], metavar=metavar, help=text)
     if operation.supports_validation:
-        text = "Validate the change on the cluster without applying it."
-        yield click.Option(["--validate-only", VALIDATE_ONLY], is_flag=True, help=text)
+        yield validate_only_option()
 
 
 def is_given(value: object) -> bool:
