@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
+from ktui.adapters.changes.topics.units import with_needed_unit
 from ktui.adapters.client.connections.cluster_options import options_for_changes
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.shell_words import Positional
@@ -39,7 +41,8 @@ def format_kafka_command(words: Sequence[str], target: ConnectionConfig) -> str:
 
 def create_topic_args(change: CreateTopic) -> tuple[str, ...]:
     """Return the arguments of the `ktui topic create` command for a topic."""
-    return ("topic", "create", Positional(change.name), *topic_spec_args(change))
+    configs = {key: with_needed_unit(key, value) for key, value in change.configs.items()}
+    return ("topic", "create", Positional(change.name), *topic_spec_args(replace(change, configs=configs)))
 
 
 def format_create_command(change: CreateTopic, target: ConnectionConfig) -> str:

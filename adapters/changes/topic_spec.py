@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.topics.units import Meant
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import java_trim
@@ -188,8 +189,8 @@ def to_broker_value(name: str, text: str) -> str:
     unit_ms = _UNITS_MS.get(name.rpartition(".")[2])
     try:
         if unit_ms is None:
-            return str(parse_size_bytes(text)) if name.endswith(_BYTE_CONFIG_SUFFIXES) else text
+            return Meant(parse_size_bytes(text)) if name.endswith(_BYTE_CONFIG_SUFFIXES) else text
         count, rest = divmod(parse_duration_ms(text), unit_ms)
     except ValueError:
         return text
-    return text if rest else str(count)
+    return text if rest else Meant(count)

@@ -11,6 +11,7 @@ from ktui.adapters.changes.configs.record_harms import MAX_NAMED_TOPICS, losses_
 from ktui.adapters.changes.configs.retention import TopicLoss
 from ktui.adapters.changes.configs.service_harms import client_harms, topic_harms
 from ktui.adapters.changes.configs.state import ConfigState
+from ktui.adapters.changes.configs.unit_harms import read_unit_harms
 from ktui.adapters.changes.configs.unseen_harms import (
     find_unseen_topics,
     harms_to_any_topic,
@@ -54,6 +55,7 @@ async def read_forecast(context: PlanContext, state: ConfigState) -> Forecast:
     of_topics = list(topic_harms(state, effects, is_min_isr_strict=is_min_isr_strict))
     found: Findings = (
         *of_records,
+        *await read_unit_harms(context.admin.client, state, effects),
         *of_topics,
         *client_harms(state),
         *unknown_key_harms(state),

@@ -26,7 +26,6 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.size_bound import MAX_MESSAGE_BYTES
 from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
 from ktui.adapters.common.formats import counted, first_few, format_size
-from ktui.adapters.parsing.duration_text import format_exact_duration
 
 MAX_NAMED_TOPICS: Final = 5
 
@@ -45,7 +44,7 @@ async def read_losses(
     reduced.sort(key=lambda one: guard.protecting_pattern(one.topic.name) is None)
     losses = await count_losses(context.admin.client, reduced) if reduced else []
     losses.sort(key=lambda loss: -loss.records)
-    return (*_loss_harms(state, losses), *_limit_harms(state, reduced)), losses
+    return (*_loss_harms(state, losses), *_remote_metadata_harms(state, reduced)), losses
 
 
 def _max_message_bytes(effect: TopicEffect) -> str | None:
@@ -97,15 +96,7 @@ def _why_uncounted(losses: Sequence[TopicLoss]) -> Unread:
     )
 
 
-def _limit_harms(state: ConfigState, reduced: Sequence[ReducedTopic]) -> Iterator[Harm]:
-    """Yield the harms that hold whatever the topics contain now."""
-    purged = {one.topic.name: one.reduction.time for one in reduced if one.reduction.purges}
-    default = _default_reduction(state)
-    lowerings = [*purged.values(), *((default.time,) if default and default.purges else ())]
-    if limits := [one.new for one in lowerings if one and one.new is not None]:
-        where = name_topics(list(purged)) or "every new topic"
-        text = f"Records in {where} will be permanently deleted once they are {format_exact_duration(min(limits))} old."
-        yield _harm(state, text, list(purged))
+def _remote_metadata_harms(state: ConfigState, reduced: Sequence[ReducedTopic]) -> Iterator[Harm]:
     for one in reduced:
         for text in remote_metadata_warnings(one.topic.name):
             yield _harm(state, text, [one.topic.name])

@@ -7,12 +7,11 @@ from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.changes.configs.effects import Transition, Values
+from ktui.adapters.changes.topics.units import PURGE_MS
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.frozen import frozen
 
-PURGE_MS: Final = 60_000
-"""A retention time below this empties a topic, and is often a number in the wrong unit."""
 _POLICY: Final = "cleanup.policy"
 _TIME: Final = "retention.ms"
 _SIZE: Final = "retention.bytes"

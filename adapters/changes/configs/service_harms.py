@@ -26,6 +26,7 @@ _LEAST_USABLE: Final = {
     ),
     # A batch with one empty record.
     "max.message.bytes": (68, "No record is that small, so every write will be rejected"),
+    "segment.bytes": (68, "No batch fits into so small a segment, so every write will be rejected"),
 }
 _CONNECTION_LIMITS: Final = ("max.connections", "max.connections.per.ip", "max.connection.creation.rate")
 _LISTENER_LISTS: Final = ("listeners", "advertised.listeners")

@@ -48,6 +48,7 @@ from ktui.adapters.changes.topics.configs import (
     read_configs,
 )
 from ktui.adapters.changes.topics.down_broker import alter_on_controllers
+from ktui.adapters.changes.topics.units import with_needed_unit
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -429,7 +430,8 @@ def config_command_args(owners: Sequence[str], change: AlterConfig) -> tuple[str
     if not change.sets:
         return ("config", "delete", *owners, *change.deletes, *override)
     deletes = [word for key in change.deletes for word in ("--delete-config", key)]
-    return ("config", "set", *owners, *_key_value_pairs(change), *deletes, *override)
+    sets = {key: with_needed_unit(key, value) for key, value in change.sets.items()}
+    return ("config", "set", *owners, *_key_value_pairs(replace(change, sets=sets)), *deletes, *override)
 
 
 def config_steps(change: AlterConfig) -> list[tuple[str, ConfigStep, str | None]]:

@@ -10,7 +10,9 @@ from functools import partial
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.broker_availability import read_cordoned, read_fenced
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.configs.new_topic import new_topic_harms
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.harms import HarmCheck
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -43,7 +45,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.min_isr import has_strict_min_isr, min_isr_strictness
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.concurrency import gather_pair, in_background
 from ktui.adapters.common.errors import AuthorizationError, RequestError
@@ -110,6 +112,10 @@ class CreateTopicOperation(Operation[CreateTopic]):
         delete = format_ktui_command(
             ("topic", "delete", Positional(change.name), "--confirm", change.name), context.target
         )
+        factor = effective_replication_factor(change, defaults)
+        harms = new_topic_harms(
+            change, factor, is_min_isr_strict=has_strict_min_isr(context.identity.release)
+        )
         return PlanDraft(
             change,
             request=f"CreateTopics: {_describe_request(change, defaults)}",
@@ -117,9 +123,10 @@ class CreateTopicOperation(Operation[CreateTopic]):
             warnings=warnings,
             impact=TopicImpact(
                 partitions if partitions is not None else defaults.partitions,
-                effective_replication_factor(change, defaults),
+                factor,
                 min_isr=effective_new_min_isr(change, defaults),
             ),
+            harm_checks=(HarmCheck.settled(harms),),
         )
 
     def parameters(self, plan: ChangePlan, change: CreateTopic) -> Mapping[str, object]:

@@ -16,7 +16,7 @@ from ktui.adapters.changes.quotas.quota_fields import (
     entity_from_values,
     parse_quota_name,
     quota_entity_args,
-    quota_limit_args,
+    restoring_args,
 )
 from ktui.adapters.changes.quotas.quota_operation import (
     Limits,
@@ -114,7 +114,7 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
         quotas = await fetch_all_quotas(context.admin)
         before = limits_for_entity(quotas, change.entity)
         deleted = self._quotas_to_delete(change, before)
-        undo_args = quota_limit_args({key: before[key] for key in deleted})
+        undo_args = restoring_args(before, deleted)
         return PlanDraft(
             replace(change, limits=deleted, before=before),
             request=f"AlterClientQuotas: {self.subject(change).text}",

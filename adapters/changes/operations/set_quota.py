@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from math import inf
 from typing import Final
 
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.quota_limits import BY_KEY, limits_text, quota_display_name
 from ktui.adapters.acls.quota_precedence import ADDRESS, USER, Entity, is_default_entity, overriding_quotas
 from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION, Harm, HarmCheck, HarmKind
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
@@ -17,10 +19,14 @@ from ktui.adapters.changes.quotas.kafka_command import kafka_quota_command
 from ktui.adapters.changes.quotas.quota_fields import (
     ENTITY_FIELDS,
     QUOTA_FIELDS,
+    MeantRate,
     entity_from_values,
+    format_exact_quota,
+    is_doubtful_rate,
     limits_from_values,
     quota_entity_args,
     quota_limit_args,
+    restoring_args,
 )
 from ktui.adapters.changes.quotas.quota_operation import (
     Limits,
@@ -62,6 +68,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
     fields = (*ENTITY_FIELDS, *QUOTA_FIELDS)
     done = "changed"
     did = "Set"
+    confirm_option = HARM_CONFIRM_OPTION
 
     def build_change(self, values: Values) -> SetQuota:
         return SetQuota(entity_from_values(values), limits_from_values(values))
@@ -97,20 +104,34 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         if not new:
             raise NothingToDoError(f"{self.not_done_text(change)}: it already has these quotas.")
         planned = replace(change, limits=new, before=before)
-        inverse = replace(change, limits={key: before.get(key) for key in new})
+        undo = ("quota", "set", *quota_entity_args(change.entity), *restoring_args(before, new))
         scope = describe_quota_scope(change.entity)
         is_default = is_default_entity(change.entity)
         return PlanDraft(
             planned,
             request=f"AlterClientQuotas: {self.subject(change).text}",
-            undo=format_ktui_command(self.command_args(inverse), context.target),
+            undo=format_ktui_command(undo, context.target),
             facts=(
                 *quota_diff_lines(before, new),
                 *(() if is_default else (scope,)),
                 *per_broker_notes(new, len(context.identity.brokers)),
             ),
             warnings=(*((scope,) if is_default else ()), *_plan_warnings(change.entity, before, new, quotas)),
+            harm_checks=(HarmCheck.settled(tuple(_unit_harms(self.subject(change).names[0], before, new))),),
         )
+
+
+def _unit_harms(entity: str, before: Mapping[str, float], new: Limits) -> Iterator[Harm]:
+    """Yield a harm for each byte rate that is lowered to a bare number which hardly lets a record through."""
+    for key, value in new.items():
+        is_lowered = value is not None and value < before.get(key, inf)
+        if is_lowered and is_doubtful_rate(key, value) and not isinstance(value, MeantRate):
+            number = format_exact_quota(value)
+            text = (
+                f"A {quota_display_name(key)} of {number} bytes per second all but stops the clients of {entity}. "
+                f"Write the unit that you mean, such as {number}M or {number}B."
+            )
+            yield Harm(HarmKind.CUT_OFF_CLIENTS, text, f"{entity} {key}")
 
 
 def _plan_warnings(

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from math import inf
-from typing import Final
+from typing import Final, cast
 
 from ktui.adapters.acls.quota_limits import (
     BY_KEY,
@@ -26,6 +26,18 @@ ANY: Final = "any"
 NONE: Final = "none"
 """The value that removes a quota."""
 _MILLION: Final = 1_000_000
+_LEAST_PLAUSIBLE_BYTE_RATE: Final = 1_000
+
+
+class MeantRate(float):
+    """A byte rate that was typed with a unit, or that a quota had before."""
+
+    __slots__ = ()
+
+
+def is_doubtful_rate(key: str, value: float | None) -> bool:
+    """Return whether a quota would be implausible without a unit."""
+    return key in (PRODUCER.key, CONSUMER.key) and value is not None and value < _LEAST_PLAUSIBLE_BYTE_RATE
 
 
 def _entity_field(kind: str, label: str, option: str, metavar: str, text: str, *, hint: str) -> OneOf:
@@ -126,7 +138,7 @@ def _parse_byte_rate(text: str, now: FieldTimeContext) -> float:
 
     A plain number may be as large as Kafka's maximum, which some operators use to mean unlimited.
     """
-    return _parse_positive_number(text, now) if text.isdecimal() else parse_byte_rate(text, now)
+    return _parse_positive_number(text, now) if text.isdecimal() else MeantRate(parse_byte_rate(text, now))
 
 
 def _allow_none(read: FieldParser) -> Callable[[str, FieldTimeContext], float]:
@@ -134,7 +146,7 @@ def _allow_none(read: FieldParser) -> Callable[[str, FieldTimeContext], float]:
 
     def limit(text: str, now: FieldTimeContext) -> float:
         """Parse a quota value, returning infinity for `none`."""
-        return inf if text.lower() == NONE else float(read(text, now))
+        return inf if text.lower() == NONE else cast("float", read(text, now))
 
     return limit
 
@@ -185,9 +197,18 @@ def limits_from_values(values: Values) -> Mapping[str, float | None]:
 def quota_limit_args(limits: Mapping[str, float | None]) -> tuple[str, ...]:
     """Return the command-line arguments that set these quotas."""
     known = [limit for limit in LIMITS if limit.key in limits]
-    return tuple(
-        word for limit in known for word in (f"--{limit.option_name}", format_exact_quota(limits[limit.key]))
-    )
+
+    def text(key: str) -> str:
+        value = limits[key]
+        needs_unit = isinstance(value, MeantRate) and value.is_integer() and is_doubtful_rate(key, value)
+        return format_exact_quota(value) + ("B" if needs_unit else "")
+
+    return tuple(word for limit in known for word in (f"--{limit.option_name}", text(limit.key)))
+
+
+def restoring_args(before: Mapping[str, float], keys: Iterable[str]) -> tuple[str, ...]:
+    """Return the command-line arguments that give these quotas their earlier values, or remove them."""
+    return quota_limit_args({key: MeantRate(before[key]) if key in before else None for key in keys})
 
 
 def format_exact_quota(value: float | None) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.changes.topic_spec import CreateTopic, parse_assignment_field, parse_configs
+from ktui.adapters.changes.topics.units import Meant
 from ktui.adapters.cluster.fenced import fenced_brokers
 from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
@@ -30,7 +31,7 @@ def parse_duration(text: str) -> str:
     if text.strip().lower() == "forever":
         return "-1"
     try:
-        return str(parse_duration_ms(text))
+        return Meant(parse_duration_ms(text))
     except ValueError as error:
         raise ValueError(f"{error}, or forever") from None
 
@@ -72,7 +73,7 @@ def topic_from_values(values: Values) -> CreateTopic:
         if values.get(name) not in (None, BROKERS_DEFAULT):
             if key in configs:
                 raise ConfigError(f"set {key} in its own field above")
-            configs[key] = str(values[name])
+            configs[key] = values[name] if isinstance(values[name], Meant) else str(values[name])
     numbers = values.get("partitions"), values.get("replication_factor")
     return CreateTopic(values.get("name", ""), *numbers, configs, values.get("assignment"))
 

@@ -15,6 +15,7 @@ from typing import Any, Final
 from ktui.adapters.changes.audit import sync_directory
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.units import Meant
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.adapters.common.json_file import read_json
@@ -54,9 +55,8 @@ class TopicDefinition:
 
     def as_spec(self) -> CreateTopic:
         """Return a request to create a topic with the same name, partition count, replication factor and overrides."""
-        return CreateTopic(
-            self.name, self.partitions, self.replication_factor, configs=dict(self.overrides or {})
-        )
+        configs = {key: Meant(value) for key, value in (self.overrides or {}).items()}
+        return CreateTopic(self.name, self.partitions, self.replication_factor, configs)
 
 
 def save_definition(

@@ -63,16 +63,16 @@ async def test_topic_creation_plan_shows_the_request_and_the_equivalent_shell_co
     target = ConnectionConfig(
         bootstrap_servers=(Address("one", 9092),), command_config="my client.properties"
     )
-    plan = await operator_of(target).plan(CreateTopic("orders", 6, 2, {"retention.ms": "1000"}))
-    assert plan.request == "CreateTopics: orders, partitions 6, replication factor 2, retention.ms=1000"
+    plan = await operator_of(target).plan(CreateTopic("orders", 6, 2, {"retention.ms": "60000"}))
+    assert plan.request == "CreateTopics: orders, partitions 6, replication factor 2, retention.ms=60000"
     assert plan.receiver == "any broker, which forwards the request to the active controller"
     assert plan.command == (
-        "ktui topic create orders --partitions 6 --replication-factor 2 --config retention.ms=1000 "
+        "ktui topic create orders --partitions 6 --replication-factor 2 --config retention.ms=60000 "
         "--bootstrap-server one:9092 --command-config 'my client.properties'"
     )
     assert plan.kafka_command == (
         "kafka-topics.sh --bootstrap-server one:9092 --command-config 'my client.properties' --create "
-        "--topic orders --partitions 6 --replication-factor 2 --config retention.ms=1000"
+        "--topic orders --partitions 6 --replication-factor 2 --config retention.ms=60000"
     )
     assert "ktui topic delete orders --confirm orders" in plan.undo
     assert (impact_of(plan).partitions, impact_of(plan).replication_factor, impact_of(plan).min_isr) == (

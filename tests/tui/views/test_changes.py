@@ -25,6 +25,7 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.views.topics import changes as topic_dialogs
+from ktui.widgets.forms.inputs import LinesInput
 from tests.adapters.changes.scenarios import fail_topic_metadata, topic_changes, validated_creations
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import sizes, small, topic
@@ -53,7 +54,7 @@ def cluster(kafka: SimulatedCluster, tmp_path: Path, monkeypatch: pytest.MonkeyP
     async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
         configs = (
             value("retention.ms", "129600000", ConfigSource.TOPIC),
-            value("max.message.bytes", "9", ConfigSource.TOPIC),
+            value("max.message.bytes", "900", ConfigSource.TOPIC),
         )
         return TopicDetails(configs=configs)
 
@@ -206,13 +207,29 @@ async def test_cloned_topic_has_the_same_partition_count_and_configs_as_the_orig
     async with topics(cluster) as ui:
         await opened(ui, "G", "N")
         assert "Create a topic like payments" in ui.text
-        assert "max.message.bytes=9" in ui.text
+        assert "max.message.bytes=900" in ui.text
         await ui.type("fresh")
         await ui.press("ctrl+s")
         await ui.until(lambda: bool(kafka.changes))
         assert topic_changes(kafka) == [
-            CreateTopic("fresh", 12, 3, {"max.message.bytes": "9", "retention.ms": "129600000"})
+            CreateTopic("fresh", 12, 3, {"max.message.bytes": "900", "retention.ms": "129600000"})
         ]
+
+
+async def test_form_creates_no_topic_until_a_doubtful_number_has_a_unit(
+    cluster: Any, kafka: SimulatedCluster
+) -> None:
+    async with topics(cluster) as ui:
+        await opened(ui, "G", "N")
+        await ui.type("fresh")
+        configs = ui.app.screen.query_one(LinesInput)
+        configs.text = "segment.ms=7"
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "Nothing was created." in ui.text)
+        assert not kafka.changes
+        configs.text = "segment.ms=7ms"
+        await ui.press("ctrl+s")
+        await ui.until(lambda: bool(kafka.changes))
 
 
 async def test_cloning_a_topic_needs_consent_when_the_source_configs_cannot_be_read(

@@ -21,28 +21,21 @@ from ktui.adapters.changes.groups.reset_change import (
     reset_from_file,
 )
 from ktui.adapters.changes.groups.share_groups import restorable_offsets
-from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.known_groups import remembering_groups
-from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.user_sources import planned_together
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import GuardError
-from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.change_command import CONFIRMED, is_given, parse_field_values
 from ktui.tui.cli.changes.run_change import (
     execute_change,
-    is_interactive,
-    obtain_confirmation,
     print_harms,
     show_plan,
-    unconfirmed_harm_error,
 )
+from ktui.tui.cli.changes.several import confirm_harms
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.printing import print_change_result, print_lines
 from ktui.tui.exports.csv_table import looks_like_formula
@@ -115,8 +108,7 @@ async def reset_groups(
             # The exported CSV must contain only offsets.
             print_result = print_error if exports else print_change_result
             if not executor.is_dry_run and not any(plan.refusals for plan in plans):
-                command = _command_with_confirmations(target, plans, exports=exports)
-                plans = await _confirm_harms(plans, confirmed, command)
+                plans = await confirm_harms(target, plans, confirmed, ["--export"] if exports else [])
             with remembering_groups():
                 return await _apply_plans(
                     executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
@@ -128,37 +120,6 @@ async def reset_groups(
                     print_lines((f"{safe(change.group)}:",))
                 codes.append(await show_plan(executor, change, then="add --execute to reset the offsets."))
         return max(codes)
-
-
-def _command_with_confirmations(
-    target: ConnectionConfig, plans: Sequence[ChangePlan], *, exports: bool
-) -> str:
-    """Return the command that resets all groups and accepts their harms."""
-    words = plans[0].operation.command_args(plans[0].change)
-    at = next(index for index, word in enumerate(words) if isinstance(word, Positional))
-    groups = (Positional(plan.name) for plan in plans)
-    export = ("--export",) if exports else ()
-    confirmations = (
-        word for plan in plans if plan.harms for word in ("--confirm", plan.confirmation.expected)
-    )
-    return format_ktui_command((*words[:at], *groups, *words[at + 1 :], *export, *confirmations), target)
-
-
-async def _confirm_harms(
-    plans: Sequence[ChangePlan], confirmed: Sequence[str], command: str
-) -> list[ChangePlan]:
-    """Return the plans once all their harms are confirmed, so that no group is reset alone. Raises GuardError."""
-    pending = [plan for plan in plans if plan.harms and plan.confirmation.expected not in confirmed]
-    if not pending:
-        return list(plans)
-    if confirmed or not is_interactive():
-        for plan in pending:
-            print_harms(plan)
-        raise unconfirmed_harm_error(command)
-    for plan in pending:
-        if await obtain_confirmation(plan, None) != plan.confirmation.expected:
-            raise GuardError(GuardName.NAME, f"Nothing was changed: {safe(plan.name)} was not confirmed.")
-    return [as_reviewed(plan) for plan in plans]
 
 
 async def _apply_plans(

@@ -11,7 +11,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
-from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, match_option
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, match_option, validate_only_option
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
@@ -389,7 +389,7 @@ class _CreateCommand(ChangeCommand):
 
 
 def _refuse_counts(_: click.Context, __: click.Parameter, names: tuple[str, ...]) -> tuple[str, ...]:
-    if number := next(filter(str.isdecimal, names[1:]), None):
+    if number := next(filter(str.isdecimal, names if names[1:] else ()), None):
         raise click.UsageError(f"{number} would become a topic. Did you mean --partitions {number}?")
     return names
 
@@ -407,10 +407,17 @@ create_topic = _CreateCommand(
         ]
     },
     besides=(
+        validate_only_option(),
         click.Option(
             ["--if-not-exists"],
             is_flag=True,
             help="Skip a topic that already exists, and note how its partitions or configs differ.",
+        ),
+        click.Option(
+            ["--confirm", CONFIRMED],
+            multiple=True,
+            metavar="NAME",
+            help="Accept a predicted harm without a prompt, by repeating the topic name (once per topic).",
         ),
     ),
 )

@@ -16,8 +16,9 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster
 from ktui.tui.cli.change_report import current_report
-from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change, validate_change
+from ktui.tui.cli.changes.several import confirm_harms
 from ktui.tui.cli.context_keys import VALIDATE_ONLY
 from ktui.tui.cli.exits import ExitCode, print_error, run_command
 from ktui.tui.text.sanitise import safe
@@ -30,7 +31,11 @@ def run_create_command(target: ConnectionConfig, given: Mapping[str, Any]) -> No
     changes = build_creations(given)
     run_command(
         lambda: create_topics(
-            target, changes, if_not_exists=given["if_not_exists"], validates_only=given[VALIDATE_ONLY]
+            target,
+            changes,
+            if_not_exists=given["if_not_exists"],
+            validates_only=given[VALIDATE_ONLY],
+            confirmed=given[CONFIRMED],
         )
     )
 
@@ -48,9 +53,17 @@ def build_creations(given: Mapping[str, Any]) -> list[CreateTopic]:
 
 
 async def create_topics(
-    target: ConnectionConfig, changes: Sequence[CreateTopic], *, if_not_exists: bool, validates_only: bool
+    target: ConnectionConfig,
+    changes: Sequence[CreateTopic],
+    *,
+    if_not_exists: bool,
+    validates_only: bool,
+    confirmed: Sequence[str] = (),
 ) -> int:
-    """Create the topics in turn, and return the exit code. Nothing is created if one of them cannot be planned."""
+    """Create the topics in turn, and return the exit code.
+
+    Nothing is created if one of them cannot be planned, or has a harm that is not confirmed.
+    """
     scope = max(map(_OPERATION.read_scope, changes), key=lambda one: one.topics is None)
     async with open_cluster(target, for_change=True, scope=scope) as cluster:
         await (cluster.snapshot() if scope.topics is None else cluster.wait_until_reachable())
@@ -62,6 +75,10 @@ async def create_topics(
                     await validate_change(cluster.operator, change)
                 else:
                     plans.append(await cluster.operator.plan(change))
+        if not cluster.operator.is_dry_run and not any(plan.refusals for plan in plans):
+            plans = await confirm_harms(
+                target, plans, confirmed, ["--if-not-exists"] if if_not_exists else []
+            )
         codes: list[int] = []
         # A refusal comes first, so that no topic is created before it.
         remaining = sorted(plans, key=lambda plan: not plan.refusals)
@@ -70,7 +87,9 @@ async def create_topics(
             assert isinstance(plan.change, CreateTopic)
             try:
                 async with accepting(plan.change):
-                    codes.append(await execute_change(cluster.operator, plan))
+                    codes.append(
+                        await execute_change(cluster.operator, plan, confirmed=plan.confirmation.expected)
+                    )
             except BaseException as error:
                 if remaining:
                     left = [plan, *remaining] if is_unapplied(error) else remaining

@@ -26,7 +26,7 @@ from ktui.adapters.cluster.fenced import fenced_brokers
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.console.feed_calls import run_on_feed
@@ -207,7 +207,10 @@ class CreateTopicForm(FormScreen):
 
     async def _create(self, cluster: LiveCluster, spec: CreateTopic) -> ChangeOutcome:
         """Create the topic, and wait until every partition has a leader. This runs on the feed's thread."""
-        return await cluster.operator.apply(await cluster.operator.plan(spec), report=self._post_progress)
+        plan = await cluster.operator.plan(spec)
+        if plan.harms and not plan.refusals:  # The form stays open, so that the value can be corrected.
+            raise ConfigError(" ".join(("Nothing was created.", *(harm.message for harm in plan.harms))))
+        return await cluster.operator.apply(plan, report=self._post_progress)
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         was_waiting = self._quota_notice.is_waiting

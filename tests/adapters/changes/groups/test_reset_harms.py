@@ -25,7 +25,7 @@ from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.model import Generation, GroupLog
-from ktui.tui.cli.changes import run_change
+from ktui.tui.cli.changes import run_change, several
 from ktui.tui.cli.groups import changing
 from tests.adapters.changes.groups.sample_commits import NOW, log_commits
 from tests.support.clusters.simulated.cluster import SimulatedCluster
@@ -229,7 +229,7 @@ async def test_command_resets_no_group_until_every_harm_is_confirmed(cluster, re
 
 @pytest.mark.slow
 async def test_command_prompts_for_every_harm_before_the_first_reset(cluster, reset_all, monkeypatch):
-    for module in (changing, run_change):
+    for module in (several, run_change):
         monkeypatch.setattr(module, "is_interactive", lambda: True)
     monkeypatch.setattr(run_change, "prompt_line", AsyncMock(side_effect=["job", "no", "job", "other"]))
     with pytest.raises(GuardError, match="other was not confirmed"):

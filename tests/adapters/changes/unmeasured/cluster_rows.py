@@ -23,6 +23,7 @@ from ktui.adapters.changes.operations.set_quota import SetQuota
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal, MoveState
 from ktui.adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
+from ktui.adapters.changes.topic_spec import parse_configs
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import MIN_ISR, Mode
@@ -179,6 +180,17 @@ def set_quota(stage: Stage) -> Change:
     return SetQuota({"user": "app"}, {"producer_byte_rate": 20.0 if stage.is_harmful else 2e7})
 
 
+def purge(stage: Stage) -> Change:
+    log = orders(stage, records=0)
+    if stage.is_harmful:
+        log.append_at(int(time.time() * 1000))
+    return AlterConfig(ORDERS, parse_configs(["retention.ms=30s"]))
+
+
+def throttle(stage: Stage) -> Change:
+    return SetQuota({"user": "app"}, {"producer_byte_rate": 20.0 if stage.is_harmful else 20e6})
+
+
 def with_job(stage: Stage) -> None:
     orders(stage)
     stage.cluster.groups = {"job": {KEY: 4}}
@@ -307,6 +319,16 @@ CLUSTER_ROWS: Final = {
     "shorter retention of several topics": Row(shorten_several, HarmKind.LOSE_RECORDS, needs=OFFSETS),
     "shorter default retention": Row(
         setting(ALL, "log.retention.ms", DAY_MS, 30 * DAY_MS), HarmKind.LOSE_RECORDS, needs=CONFIGS
+    ),
+    "retention of seconds": Row(
+        purge,
+        HarmKind.LOSE_RECORDS,
+        needs={ApiKey.LIST_OFFSETS: "Only its offsets show that a topic is empty."},
+    ),
+    "quota in the wrong unit": Row(
+        throttle,
+        HarmKind.CUT_OFF_CLIENTS,
+        needs={ApiKey.DESCRIBE_CLIENT_QUOTAS: "Every quota change starts from the current quotas."},
     ),
     "size limit": Row(setting(ORDERS, "retention.bytes", 1000, 10**10), HarmKind.LOSE_RECORDS, needs=OFFSETS),
     "compaction": Row(

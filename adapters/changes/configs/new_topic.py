@@ -1,0 +1,28 @@
+"""Checks the configs of a new topic as a change to an empty one. No I/O."""
+
+from __future__ import annotations
+
+from ktui.adapters.changes.configs.effects import TopicEffect, Transition
+from ktui.adapters.changes.configs.service_harms import topic_harms
+from ktui.adapters.changes.configs.state import ConfigState
+from ktui.adapters.changes.configs.unit_harms import unit_harms
+from ktui.adapters.changes.harms import Findings
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.partitions import Partition
+
+
+def new_topic_harms(change: CreateTopic, factor: int | None, *, is_min_isr_strict: bool) -> Findings:
+    """Return the harms of the topic's own configs. `factor` is its replication factor, if that is known."""
+    replicas = tuple(range(factor or 0))
+    # All partitions start alike, so the first stands for the others.
+    partitions = (Partition(0, 0, 0, replicas, replicas, None, 0),) if replicas else ()
+    topic = TopicDescription(change.name, None, False, partitions)
+    state = ConfigState(ConfigOwner.topic(change.name), topic, {}, {}, change.configs, {}, {}, {})
+    effects = [TopicEffect(topic, {}, (Transition({REMOTE_STORAGE: "false"}, change.configs),))]
+    return (
+        *unit_harms(state, effects, is_empty=True),
+        *topic_harms(state, effects, is_min_isr_strict=is_min_isr_strict),
+    )
