@@ -199,7 +199,8 @@ class Confirmation:
                 if noun == "answer"
                 else f"the confirmation {noun} was not entered"
             )
-        return f"the {noun} you typed, {typed!r}, does not match"
+        expected = f" {self.expected!r}" if self.kind is ConfirmKind.PHRASE else ""
+        return f"the {noun} you typed, {typed!r}, does not match{expected}"
 
 
 NO_CONFIRMATION: Final = Confirmation(ConfirmKind.NONE)

@@ -23,6 +23,12 @@ def cluster_options(target: ConnectionConfig) -> list[str]:
 
 
 def options_for_changes(target: ConnectionConfig) -> list[str]:
+    """Return the options of a suggested change. They repeat `--allow-writes`, but never add it."""
+    is_given = target.allows_writes and not target.profile_allows_writes
+    return [*_cluster_and_zookeeper_options(target), *(["--allow-writes"] if is_given else [])]
+
+
+def _cluster_and_zookeeper_options(target: ConnectionConfig) -> list[str]:
     """Return `cluster_options` and the ZooKeeper options, without which a change may not notice an outage."""
     args = cluster_options(target)
     if target.zookeeper and not target.name and "--server-config" not in args:
@@ -32,8 +38,8 @@ def options_for_changes(target: ConnectionConfig) -> list[str]:
 
 
 def options_with_zookeeper(target: ConnectionConfig) -> list[str]:
-    """Return `options_for_changes` and the Connect option, which the commands for a problem may need."""
-    args = options_for_changes(target)
+    """Return the cluster, ZooKeeper and Connect options, which the commands for a problem may need."""
+    args = _cluster_and_zookeeper_options(target)
     if target.connect_is_typed:
         args += [CONNECT_OPTION, ",".join(worker.url for worker in target.connect)]
     return args

@@ -86,7 +86,7 @@ def test_change_is_refused_if_the_required_confirmation_is_missing_or_mistyped()
     check_confirmation(several, "deleted", Confirmation.phrase("delete 2 topics"), "delete 2 topics")
     with pytest.raises(
         GuardError,
-        match=r"2 topics were not deleted: the phrase you typed, 'delete 3 topics', does not match\.",
+        match=r"2 topics were not deleted: the phrase you typed, 'delete 3 topics', does not match 'delete 2 topics'\.",
     ):
         check_confirmation(several, "deleted", Confirmation.phrase("delete 2 topics"), "delete 3 topics")
     with pytest.raises(GuardError, match=r"not deleted: the change was not confirmed\."):

@@ -45,7 +45,7 @@ from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records import tail_json, tail_text
 from ktui.tui.cli.records.tail_notes import LiveNotes
-from ktui.tui.cli.reports.gaps import RETRY, completeness_exit_code, report_completeness
+from ktui.tui.cli.reports.gaps import RETRY, WAIT_FOR_TRANSACTION, completeness_exit_code, report_completeness
 from ktui.tui.exports import record_json
 from ktui.tui.exports.csv_table import csv_line
 from ktui.tui.exports.record_lines import LineFormat, format_records
@@ -335,6 +335,8 @@ def _finish(engine: ActiveTail, *, as_json: bool, printed: Collection[str]) -> i
 def _remedy(view: TailSnapshot) -> str | None:
     """Return the advice for an incomplete result. A second run decodes no more, and finds the same damage."""
     kinds = {gap.kind for gap in view.account.missed if not gap.is_expected}
+    if GapKind.OPEN_TRANSACTION in kinds:
+        return f"{WAIT_FOR_TRANSACTION}, read past it with --isolation-level read_uncommitted"
     if kinds - {GapKind.UNDECODED, GapKind.CORRUPT}:
         return RETRY
     return "Set up a format or schema that decodes the records" if GapKind.UNDECODED in kinds else None

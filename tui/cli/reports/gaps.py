@@ -18,6 +18,8 @@ if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ReadFailure
 
 RETRY: Final = "Run the command again"
+WAIT_FOR_TRANSACTION: Final = "Wait for the transaction with a longer --timeout"
+"""The remedy for records behind an open transaction. Its producer may hold back the next run's records too."""
 _ALLOWS_INCOMPLETE: Final = "ktui.allows_incomplete"
 
 

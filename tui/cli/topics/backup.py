@@ -33,7 +33,7 @@ from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_note
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.guarded_clusters import with_known_profiles
 from ktui.tui.cli.printing import print_change_result, print_lines, print_text
-from ktui.tui.cli.reports.gaps import report_completeness
+from ktui.tui.cli.reports.gaps import RETRY, WAIT_FOR_TRANSACTION, report_completeness
 from ktui.tui.text.backups import backup_summary
 from ktui.tui.text.formats import percent
 from ktui.tui.text.sanitise import safe
@@ -88,13 +88,17 @@ async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, 
         (print_change_result if result.is_complete else print_error)(safe(backup_summary(result)))
     for warning in warnings:
         print_note(safe(warning))
-    return report_completeness(is_complete=result.is_complete and not result.is_in_doubt)
+    is_held_back = result.header.held_back and not result.lacks_only_uncommitted
+    return report_completeness(
+        is_complete=result.is_complete and not result.is_in_doubt,
+        remedy=WAIT_FOR_TRANSACTION if is_held_back else RETRY,
+    )
 
 
 def run_restore_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui topic restore` with the parsed command-line options in `given`."""
     operation = RestoreTopicOperation()
-    confirmed = given.pop(CONFIRMED)
+    confirmed = given.pop(CONFIRMED, None)
     change = operation.build_change(parse_field_values(operation, given))
     operation.check(change)
     target = replace(target, schema_registry=os.environ.get("KTUI_SCHEMA_REGISTRY") or target.schema_registry)

@@ -253,6 +253,13 @@ async def test_second_run_is_advised_only_if_it_can_help(run, cluster, log, capf
     assert f"The result is incomplete. {advice}" in capfd.readouterr().err
 
 
+async def test_advice_behind_a_transaction_names_the_options_that_help(run, cluster, log, capfd):
+    log.begin_transaction()
+    log.append(PLAIN)
+    assert await tail_runner.tail_topic(cluster.target, SPEC, as_json=False) == 2
+    assert "--timeout, read past it with --isolation-level read_uncommitted" in capfd.readouterr().err
+
+
 @pytest.mark.parametrize(("start", "matches"), [(LastRecords(1), 2), (Offset(6), 2)])
 async def test_committed_records_behind_an_open_transaction_follow_any_start(run, log, start, matches):
     log.begin_transaction()
