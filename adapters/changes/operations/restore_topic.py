@@ -18,7 +18,6 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
@@ -46,7 +45,6 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
             PermissionTemplate(AclOperation.DESCRIBE_CONFIGS, SubjectKind.TOPIC),
         ),
     )
-    confirm_option = HARM_CONFIRM_OPTION
     done = "restored"
     fields = RESTORE_FIELDS
     advised_fields = RESTORE_FIELDS

@@ -98,7 +98,7 @@ async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, 
 def run_restore_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui topic restore` with the parsed command-line options in `given`."""
     operation = RestoreTopicOperation()
-    confirmed = given.pop(CONFIRMED, None)
+    confirmed = given.pop(CONFIRMED)
     change = operation.build_change(parse_field_values(operation, given))
     operation.check(change)
     target = replace(target, schema_registry=os.environ.get("KTUI_SCHEMA_REGISTRY") or target.schema_registry)

@@ -357,6 +357,11 @@ topic.add_command(
                 is_flag=True,
                 help="Restore the topic instead of only showing the plan.",
             ),
+            click.Option(
+                ["--confirm", CONFIRMED],
+                metavar="TOPIC",
+                help="Accept schema IDs that the target's registry may lack, without a prompt.",
+            ),
             click.Option(["--json", "as_json"], is_flag=True, help="Print the plan or the result as JSON."),
         ),
     )
