@@ -24,6 +24,7 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.integration.backups import (
     DAY_MS,
     apply_with_fault,
@@ -473,3 +474,18 @@ def test_console_can_back_up_a_topic_and_restore_it_after_deletion(real: Real, l
             terminal.send(keys.encode())
     assert (real.state / "console.gz").exists()
     assert (contents(real, large), committed(real, large, large)) == (before, 5_000)
+
+
+def test_restore_asks_for_the_configs_and_schema_ids_that_it_cannot_know(
+    real: Real, file: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with_id = stored(0, value={"base64": "AAAAAAkMQXZybw=="})
+    write_backup(Path(file), [with_id], topic="foreign", configs=None, inherited_configs=None)
+    words: tuple[str, ...] = ("topic", "restore", file, "--execute")
+    assert "--config cleanup.policy=" in real.refused(3, *words)
+    words += ("--config", "cleanup.policy=compact")
+    with StatefulRegistry() as registry:
+        monkeypatch.setenv("KTUI_SCHEMA_REGISTRY", registry.url)
+        assert "--confirm foreign" in real.refused(3, *words)
+        real.done(*words, "--confirm", "foreign")
+    assert len(contents(real, "foreign")[0]) == 1
