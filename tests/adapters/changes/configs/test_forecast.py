@@ -201,7 +201,9 @@ async def test_size_limit_that_cannot_be_compared_harms_only_a_topic_with_record
     cluster.configs["orders"] = {"remote.storage.enable": str(fault == "tiered")}
     text = await harms(ORDERS, {"retention.bytes": "1000000"})
     assert ("may permanently delete" in text) is bool(ages)
-    assert ("their size: that requires a response, and Describe on Cluster" in text) is (bool(ages) and fault == "denied")
+    assert ("their size: that requires a response, and Describe on Cluster" in text) is (
+        bool(ages) and fault == "denied"
+    )
 
 
 @pytest.mark.parametrize(("limit", "is_harm"), [(10**10, False), (10**7, True)])
