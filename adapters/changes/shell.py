@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from ktui.adapters.changes.config_units import with_needed_unit
 from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
-from ktui.adapters.changes.topics.units import with_needed_unit
 from ktui.adapters.client.connections.cluster_options import options_for_changes
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.shell_words import Positional

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.topics.units import Meant
+from ktui.adapters.changes.config_units import Meant
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import java_trim

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from math import inf
 from typing import Final, NamedTuple
 
+from ktui.adapters.changes.config_units import PURGE_MS
 from ktui.adapters.changes.configs.effects import Transition, Values
-from ktui.adapters.changes.topics.units import PURGE_MS
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.frozen import frozen

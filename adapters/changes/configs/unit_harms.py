@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.changes.config_units import PURGE_MS, Meant, doubtful_number
 from ktui.adapters.changes.configs.effects import (
     TopicEffect,
     Transition,
@@ -16,7 +17,6 @@ from ktui.adapters.changes.configs.reductions import find_reduction
 from ktui.adapters.changes.configs.state import ConfigState
 from ktui.adapters.changes.harm_evidence import Unread, read_evidence
 from ktui.adapters.changes.harms import Harm, HarmKind
-from ktui.adapters.changes.topics.units import PURGE_MS, Meant, doubtful_number
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.common.formats import counted

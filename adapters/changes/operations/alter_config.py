@@ -17,6 +17,7 @@ from ktui.adapters.changes.change import (
     ResourcePermission,
     SubjectKind,
 )
+from ktui.adapters.changes.config_units import with_needed_unit
 from ktui.adapters.changes.configs.broker_names import is_topic_only_config, unknown_keys
 from ktui.adapters.changes.configs.forecast import read_forecast, read_unread
 from ktui.adapters.changes.configs.state import ConfigState, read_config_state, removed_keys
@@ -48,7 +49,6 @@ from ktui.adapters.changes.topics.configs import (
     read_configs,
 )
 from ktui.adapters.changes.topics.down_broker import alter_on_controllers
-from ktui.adapters.changes.topics.units import with_needed_unit
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from ktui.adapters.changes.config_units import Meant
 from ktui.adapters.changes.topic_spec import CreateTopic, parse_assignment_field, parse_configs
-from ktui.adapters.changes.topics.units import Meant
 from ktui.adapters.cluster.fenced import fenced_brokers
 from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot

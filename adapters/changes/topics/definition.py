@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.changes.audit import sync_directory
+from ktui.adapters.changes.config_units import Meant
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.topic_spec import CreateTopic
-from ktui.adapters.changes.topics.units import Meant
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.adapters.common.json_file import read_json
