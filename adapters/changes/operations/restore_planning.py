@@ -12,6 +12,7 @@ from ktui.adapters.backups.backup import backup_warnings
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import VerifiedBackup
+from ktui.adapters.changes.configs.new_topic import new_topic_harms
 from ktui.adapters.changes.copied_schemas import check_restored_ids, open_registry
 from ktui.adapters.changes.dry_run import (
     ONE_PARTITION,
@@ -90,6 +91,10 @@ class RestorePlanner:
         findings = await self._check_schema_ids()
         topic = await self._context.admin.topic(change.topic)
         target = await (self._plan_new_topic() if topic is None else self._plan_existing_topic(topic))
+        if target.create is not None:
+            # The backup's configs come from an existing topic, and a min ISR that stops writes is refused.
+            typed = replace(target.create, configs=change.configs)
+            findings += new_topic_harms(typed, None, is_min_isr_strict=False)
         await self._check_groups()
         requests = (
             ["CreateTopics"] * (topic is None) + ["Produce"] + ["OffsetCommit"] * bool(change.selected_groups)

@@ -16,6 +16,7 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
+from ktui.adapters.changes.config_units import with_needed_unit
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
@@ -83,12 +84,13 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
 
     def command_args(self, change: RestoreTopic) -> tuple[str, ...]:
         factor = change.replication_factor
+        configs = (f"{key}={with_needed_unit(key, value)}" for key, value in change.configs.items())
         return (
             *("topic", "restore", Positional(change.file), "--as", change.topic),
             *(("--all-groups",) if change.all_groups else ()),
             *(word for group in change.groups for word in ("--group", group)),
             *(("--replication-factor", str(factor)) if factor else ()),
-            *(word for key, value in change.configs.items() for word in ("--config", f"{key}={value}")),
+            *(word for config in configs for word in ("--config", config)),
             *(("--allow-gaps",) if change.allows_gaps else ()),
             *(("--allow-expiry",) if change.allows_expiry else ()),
             "--execute",
