@@ -25,6 +25,7 @@ from ktui.tui.cli.changes.drawing import print_disk_chart
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting.facts import fit_facts
 from ktui.tui.cli.fitting.width import fit_text
+from ktui.tui.cli.interactive import is_interactive
 from ktui.tui.cli.printing import print_change_result, print_text
 from ktui.tui.text.sanitise import safe
 
@@ -320,8 +321,3 @@ def report_outcome(outcome: ChangeOutcome, report: Callable[[str], None] = print
 def print_message(message: str) -> None:
     """Sanitise a message and print it to standard output."""
     print_text((safe(message),))
-
-
-def is_interactive() -> bool:
-    """Return whether both standard input and standard error are terminals."""
-    return sys.stdin.isatty() and sys.stderr.isatty()

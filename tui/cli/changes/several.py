@@ -12,11 +12,11 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.common.shell_words import Positional
 from ktui.tui.cli.changes.run_change import (
-    is_interactive,
     obtain_confirmation,
     print_harms,
     unconfirmed_harm_error,
 )
+from ktui.tui.cli.interactive import is_interactive
 from ktui.tui.text.sanitise import safe
 
 

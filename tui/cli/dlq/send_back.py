@@ -38,7 +38,7 @@ async def _send_back(
     target: ConnectionConfig, change: SendBack, confirmed: str | None, *, executes: bool, as_json: bool
 ) -> int:
     """Show the plan for sending dead letters back, or apply it if `executes` is set, and return the exit code."""
-    async with open_cluster(target, for_change=True, needs_configs=False) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         await cluster.snapshot()
         executor = cluster.operator
         if not executes and not as_json:

@@ -32,6 +32,7 @@ from ktui.tui.cli.changes.change_progress import apply_with_progress, terminal_p
 from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_notes, report_outcome
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.guarded_clusters import with_known_profiles
+from ktui.tui.cli.interactive import is_interactive
 from ktui.tui.cli.printing import print_change_result, print_lines, print_text
 from ktui.tui.cli.reports.gaps import RETRY, WAIT_FOR_TRANSACTION, report_completeness
 from ktui.tui.text.backups import backup_summary
@@ -63,7 +64,7 @@ def run_backup_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
 async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, *, as_json: bool) -> int:
     target = with_known_profiles(target)
     check_destination(options.path)
-    async with open_cluster(target, scope=CHANGE) as cluster:
+    async with open_cluster(target, needs_configs=is_interactive(), scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         cluster_id = (await cluster.operator.admin.identity()).cluster_id
         target = with_masks(target, cluster_id)

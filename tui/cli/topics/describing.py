@@ -25,6 +25,7 @@ from ktui.adapters.polling.topic_details import TopicDetails, fetch_details_of_t
 from ktui.adapters.topic_users.model import TopicUsers
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.interactive import is_interactive
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.selection import expand_patterns, unmatched_errors
@@ -43,7 +44,9 @@ async def describe_topics(
     """Print the details of the selected topics, report any that do not exist, and return the exit code."""
     words = split_topic_lists(names)
     scope = WHOLE_CLUSTER if any(map(is_pattern, words)) else Scope(frozenset(words))
-    async with open_cluster(target, with_log_dirs=True, with_settings=True, scope=scope) as cluster:
+    async with open_cluster(
+        target, with_log_dirs=True, with_settings=True, needs_configs=is_interactive(), scope=scope
+    ) as cluster:
         unique_names, unmatched = await expand_patterns(words, partial(_snapshot_names, cluster))
         snapshot, (details, users) = await _read_with_details(cluster, target, unique_names)
         topics = _existing(snapshot, unique_names)
