@@ -35,12 +35,18 @@ async def resolve_copied_schema(ids: CopiedIds, specimen: Specimen) -> Findings:
     source = specimen.source
     start = f"{line_prefix(specimen.line)}The {source.part} was written with schema {source.id}"
     try:
-        if await call_registry(partial(ids.resolve, specimen)):
+        if await call_registry(partial(ids.resolve if source.fingerprint else ids.keep_id, specimen)):
             return HARMLESS
     except AdapterError as error:
         ids.give_up()
         message = f"{start}, which may be another schema in the target's registry."
         return (_unmeasured(message, ids.url, error),)
+    if not source.fingerprint:  # No other ID can be shown to be the same schema.
+        message = (
+            f"{start}, which the target's registry lacks or has in another format. Consumers would fail on the "
+            "record. To convert the records to the topic's latest schema, add --schema-registry."
+        )
+        return (Harm(HarmKind.WRITE_MALFORMED_RECORDS, message, "schema IDs"),)
     command = f"ktui schema register {ids.topic}-{source.part} FILE --schema-registry {shlex.quote(ids.url)}"
     raise GuardError(
         GuardName.SCHEMA,

@@ -73,6 +73,8 @@ class DecodedText:
     """A function that returns the JSON without Connect's logical types and without type names, if that can differ."""
     has_unknown_fields: bool = field(default=False, compare=False, repr=False)
     """True if the bytes have fields that the schema lacks, which the text does not show."""
+    is_whole_payload: bool = field(default=False, compare=False, repr=False)
+    """True if a schema file has decoded all the bytes, so that their start is no schema ID, whatever it looks like."""
     is_escaped: bool = field(default=False, compare=False, repr=False)
     """True if undecoded bytes are displayed as escaped text instead of in hexadecimal."""
 

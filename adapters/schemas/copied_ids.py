@@ -1,21 +1,25 @@
 """Gives a copied key or value the ID that the target's registry has for its schema.
 
 The same ID can be another schema in another registry. An exported line has only its schema's fingerprint, so the
-target's schemas are fetched and compared with that.
+target's schemas are fetched and compared with that. The fingerprint omits logical types and the order of Protobuf
+messages, and a null hides its field's type, so every line is also decoded and compared with its exported JSON.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple
 
-from ktui.adapters.common.decoded_text import RecordPart, SchemaReader
+from ktui.adapters.common.decoded_text import RecordPart, SchemaReader, TextForm
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import parse_json_last_wins
 from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, PREFIX
+from ktui.adapters.records.decoding.internal_json import may_have_internal_records
 from ktui.adapters.records.decoding.registry_client import (
     JSON,
     PROTOBUF,
+    InvalidSchemaError,
     RegistryClient,
     RegistryEndpointError,
     RegistryNotFoundError,
@@ -23,9 +27,10 @@ from ktui.adapters.records.decoding.registry_client import (
     SchemaId,
     SubjectSchemaId,
 )
+from ktui.adapters.records.decoding.windows import split_window
 from ktui.adapters.records.decoding.writer_schema import WriterSchema, detect_writer_schema, with_header_id
 from ktui.adapters.records.encoding.copies import digest_of
-from ktui.adapters.records.encoding.digests import has_same_bytes, has_same_content
+from ktui.adapters.records.encoding.digests import create_digest, has_same_bytes
 from ktui.adapters.records.encoding.topic_encoders import create_encoder
 from ktui.adapters.records.record import Headers
 from ktui.adapters.schemas.subjects import SubjectRegistry
@@ -37,18 +42,29 @@ class SourceSchema(NamedTuple):
     part: RecordPart
     id: SchemaId
     fingerprint: str
+    """Empty for a JSON Schema, and in old exports."""
     type_name: str
 
 
 class Specimen(NamedTuple):
-    """The first key or value that was written with a source schema."""
+    """A key or value that was written with a source schema."""
 
     source: SourceSchema
     reference: WriterSchema
     data: bytes
     digest: str | None
+    window: str | None
+    """The exported `KEY@TIME` of a windowed key."""
     source_topic: str
     line: int
+
+
+class _Candidate(NamedTuple):
+    """An Avro or Protobuf schema of the target."""
+
+    id: SchemaId
+    kind: str
+    reader: SchemaReader
 
 
 class UnresolvedSchemaError(Exception):
@@ -63,52 +79,87 @@ class UnresolvedSchemaError(Exception):
 class CopiedIds:
     """The target registry's IDs for the schemas of one input. Each schema is fetched once."""
 
-    def __init__(self, subjects: SubjectRegistry, topic: str) -> None:
+    def __init__(self, subjects: SubjectRegistry, topic: str, warn: Callable[[int, str], None]) -> None:
         self.url = subjects.url
         self.topic = topic
         self._subjects = subjects
-        self._ids: dict[SourceSchema, SchemaId] = {}
-        self._readers: dict[tuple[RecordPart, SchemaId], tuple[str, SchemaReader] | None] = {}
+        self._warn = warn
+        self._matches: dict[SourceSchema, list[_Candidate]] = {}
+        """The schemas that have read a line as the source did, with the last to be found first."""
+        self._uncompared: set[SourceSchema] = set()
+        self._fetched: dict[tuple[RecordPart, SchemaId], _Candidate | Exception | None] = {}
         self._is_given_up = False
 
     def translate(
         self, document: Mapping[str, Any], part: RecordPart, data: bytes | None, headers: Headers, line: int
     ) -> tuple[bytes | None, Headers]:
         """Return a line's key or value and its headers, with the target's ID. Raises `UnresolvedSchemaError`."""
-        decoded = document["decoded"]
-        fingerprint = decoded.get(f"{part}_fingerprint")
-        if (
-            not fingerprint
-            or data is None
-            or (reference := detect_writer_schema(data, part, headers)) is None
-        ):
+        specimen = None if data is None else self._specimen(document, part, data, headers, line)
+        if specimen is None or specimen.source in self._uncompared:
             return data, headers
-        assert isinstance(reference.schema, SchemaId)
-        source = SourceSchema(part, reference.schema, str(fingerprint), str(decoded.get(f"{part}_type", "")))
-        target_id = self._ids.get(source)
-        if target_id is None and not self._is_given_up:
-            topic = str(document.get("topic") or self.topic)
-            raise UnresolvedSchemaError(
-                self, Specimen(source, reference, data, digest_of(decoded, part), topic, line)
-            )
-        if not isinstance(target_id, int) or target_id == source.id:
+        match = next(
+            (one for one in self._matches.get(specimen.source, ()) if _reads_alike(specimen, one)), None
+        )
+        if match is None and not self._is_given_up:
+            raise UnresolvedSchemaError(self, specimen)
+        if match is None or not isinstance(match.id, int) or match.id == specimen.source.id:
             return data, headers
-        prefix = bytes([MAGIC]) + target_id.to_bytes(PREFIX - 1)
-        if reference.start:
-            return prefix + data[reference.start :], headers
+        prefix = bytes([MAGIC]) + match.id.to_bytes(PREFIX - 1)
+        if start := specimen.reference.start:
+            return prefix + specimen.data[start:], headers
         return data, with_header_id(headers, ID_HEADERS[part], prefix)
 
-    def resolve(self, specimen: Specimen) -> bool:
-        """Look up the target's ID for a schema, and return whether it has one.
+    def _specimen(
+        self, document: Mapping[str, Any], part: RecordPart, data: bytes, headers: Headers, line: int
+    ) -> Specimen | None:
+        """Return a line's key or value, or None unless it has a schema ID and was decoded with a schema."""
+        decoded = document["decoded"]
+        if part not in decoded or (reference := detect_writer_schema(data, part, headers)) is None:
+            return None
+        if reference.start and decoded.get(f"{part}_has_no_id"):
+            return None
+        topic = str(document.get("topic") or self.topic)
+        fingerprint = str(decoded.get(f"{part}_fingerprint") or "")
+        form = decoded.get(f"{part}_format")
+        if not fingerprint and (form is not None or may_have_internal_records(topic)):
+            return None
+        assert isinstance(reference.schema, SchemaId)
+        source = SourceSchema(part, reference.schema, fingerprint, str(decoded.get(f"{part}_type", "")))
+        window = str(decoded[part]) if form == TextForm.WINDOWED else None
+        return Specimen(source, reference, data, digest_of(decoded, part), window, topic, line)
 
-        This blocks. Raises `RegistryError`, or ConfigError if a schema cannot be used.
+    def resolve(self, specimen: Specimen) -> bool:
+        """Look up the target's ID for a schema that has a fingerprint, and return whether it has one.
+
+        This blocks. Raises `RegistryError`, or ConfigError if only a schema that cannot be used may match.
         """
-        for candidate in self._candidates(specimen):
-            found = self._reader(specimen.source.part, candidate)
-            if found is not None and _reads_alike(specimen, *found):
-                self._ids[specimen.source] = candidate
+        unusable = None
+        for schema_id in self._candidates(specimen):
+            found = self._candidate(specimen.source.part, schema_id)
+            if isinstance(found, Exception):
+                unusable = unusable or found
+            elif found is not None and _reads_alike(specimen, found):
+                self._matches.setdefault(specimen.source, []).insert(0, found)
                 return True
+        if unusable is not None:
+            raise unusable
         return False
+
+    def keep_id(self, specimen: Specimen) -> bool:
+        """Leave the ID of a schema without a fingerprint unchanged, and return whether it may be the same schema.
+
+        This blocks. Raises `RegistryError`.
+        """
+        source = specimen.source
+        schema = fetch_schema(self._subjects.client, self.topic, source.part, source.id)
+        self._uncompared.add(source)
+        if schema is None or (schema.kind != JSON and _is_json(specimen.data[specimen.reference.start :])):
+            return False
+        self._warn(
+            specimen.line,
+            "the schema has no fingerprint, so its ID is kept, although ktui cannot compare the schemas",
+        )
+        return True
 
     def give_up(self) -> None:
         """Leave the IDs that have not been resolved unchanged."""
@@ -126,18 +177,21 @@ class CopiedIds:
                     if (candidate := self._subjects.version(subject, number).id) is not None:
                         yield candidate
 
-    def _reader(self, part: RecordPart, schema_id: SchemaId) -> tuple[str, SchemaReader] | None:
-        if (part, schema_id) not in self._readers:
-            self._readers[part, schema_id] = self._fetch_reader(part, schema_id)
-        return self._readers[part, schema_id]
+    def _candidate(self, part: RecordPart, schema_id: SchemaId) -> _Candidate | Exception | None:
+        if (part, schema_id) not in self._fetched:
+            self._fetched[part, schema_id] = self._fetch_candidate(part, schema_id)
+        return self._fetched[part, schema_id]
 
-    def _fetch_reader(self, part: RecordPart, schema_id: SchemaId) -> tuple[str, SchemaReader] | None:
-        """Return the type and reader of the schema that the topic's consumers get for an ID, if it is binary."""
-        schema = fetch_schema(self._subjects.client, self.topic, part, schema_id)
-        if schema is None or schema.kind == JSON:
-            return None
-        reader = create_encoder(schema, f"schema {schema_id}").reader
-        return None if reader is None else (schema.kind, reader)
+    def _fetch_candidate(self, part: RecordPart, schema_id: SchemaId) -> _Candidate | Exception | None:
+        """Return the schema that the topic's consumers get for an ID if it is binary, or why it cannot be used."""
+        try:
+            schema = fetch_schema(self._subjects.client, self.topic, part, schema_id)
+            if schema is None or schema.kind == JSON:
+                return None
+            reader = create_encoder(schema, f"schema {schema_id}").reader
+        except (ConfigError, InvalidSchemaError) as error:
+            return error
+        return None if reader is None else _Candidate(schema_id, schema.kind, reader)
 
 
 def fetch_schema(
@@ -156,23 +210,34 @@ def fetch_schema(
         return None  # The registry has no GUIDs.
 
 
-def _reads_alike(specimen: Specimen, kind: str, reader: SchemaReader) -> bool:
-    """Return whether a schema gives the bytes the meaning that they had when they were exported.
+def _is_json(payload: bytes) -> bool:
+    try:
+        parse_json_last_wins(payload.decode())
+    except ValueError, RecursionError:
+        return False
+    return True
 
-    The fingerprint omits logical types and the order of Protobuf messages, so the specimen is decoded too.
-    """
+
+def _reads_alike(specimen: Specimen, candidate: _Candidate) -> bool:
+    """Return whether a schema gives the bytes the meaning that they had when they were exported."""
     source = specimen.source
+    reader = candidate.reader
     if reader.fingerprint != source.fingerprint:
         return False
-    reference = specimen.reference
-    payload = (reference.message_path if kind == PROTOBUF else b"") + specimen.data[reference.start :]
+    data = specimen.data
+    window = None if specimen.window is None else split_window(data, is_stated=True)
+    path = specimen.reference.message_path if candidate.kind == PROTOBUF else b""
+    payload = path + (data if window is None else window.key)[specimen.reference.start :]
     digest = specimen.digest
     try:
         if source.type_name and reader.type_of(payload) != source.type_name:
             return False
-        if digest is None or not has_same_bytes(digest, specimen.data):
+        if digest is None or not has_same_bytes(digest, data):
             return True
         readings = (read(payload) for read in (reader.read, reader.read_underlying) if read is not None)
-        return any(has_same_content(digest, parse_json_last_wins(text)) for text in readings)
+        if specimen.window is not None:
+            exported = parse_json_last_wins(specimen.window.rpartition("@")[0])
+            return any(parse_json_last_wins(text) == exported for text in readings)
+        return any(create_digest(data, text) == digest for text in readings)
     except Exception:  # noqa: BLE001 - each library has errors of its own for bytes that do not fit
         return False

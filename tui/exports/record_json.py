@@ -14,6 +14,7 @@ from ktui.adapters.common.columns import join_rows, join_runs, map_distinct
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
 from ktui.adapters.common.json_columns import ascii_json, json_strings
+from ktui.adapters.common.schema_ids import has_schema_prefix
 from ktui.adapters.records.decoding.batch_reader import DecodedBatch, ReadingGroup, decode_batches
 from ktui.adapters.records.decoding.binary_keys import in_hex
 from ktui.adapters.records.decoding.formats import as_json
@@ -146,9 +147,12 @@ def _schema_fields(part: RecordPart, group: ReadingGroup, reading: DecodedText) 
         has_unknown_fields=reading.has_unknown_fields,
     )
 
+    without_id = details + _fields(part, has_no_id=True)
+
     def cell(data: bytes, text: str) -> str:
+        fields = without_id if reading.is_whole_payload and has_schema_prefix(data) else details
         try:
-            return _with_digest(part, data, _to_ascii_json(text, reading.form), details)
+            return _with_digest(part, data, _to_ascii_json(text, reading.form), fields)
         except RecursionError:
             return _fields(part, not_decoded=reading.note or _TOO_DEEP)
 
@@ -165,7 +169,9 @@ def _format_fields(part: RecordPart, data: bytes, reading: DecodedText) -> str:
         text = _to_ascii_json(as_json(reading), reading.form)
     except ValueError, RecursionError:
         return _fields(part, not_decoded=f"{_TOO_DEEP} or is not valid JSON")
-    return _with_digest(part, data, text, _fields(part, format=reading.format_name))
+    inner = reading.inner
+    fingerprint = "" if inner is None or inner.is_whole_payload else inner.fingerprint
+    return _with_digest(part, data, text, _fields(part, format=reading.format_name, fingerprint=fingerprint))
 
 
 @lru_cache(maxsize=1024)

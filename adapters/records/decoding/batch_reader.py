@@ -168,7 +168,9 @@ def _shape(reading: DecodedText) -> Hashable:
         reading.has_unknown_fields,
         reading.is_escaped,
         reading.underlying is None,
-        reading.inner and reading.inner.is_escaped,
+        reading.is_whole_payload,
+        reading.inner
+        and (reading.inner.is_escaped, reading.inner.fingerprint, reading.inner.is_whole_payload),
     )
 
 

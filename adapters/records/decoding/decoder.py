@@ -510,6 +510,7 @@ class Decoder:
                     type_name=read.type_of(content),
                     fingerprint=read.fingerprint,
                     reader=read,
+                    is_whole_payload=isinstance(reference.schema, SchemaFile) and len(content) >= len(data),
                     has_unknown_fields=read.has_unknown_fields(content),
                     underlying=partial(read.read_underlying, content) if read.read_underlying else None,
                 )

@@ -101,6 +101,10 @@ class RegistryResponseLostError(RegistryError):
         self.status = status
 
 
+class InvalidSchemaError(RegistryError):
+    """Raised when the registry has returned a schema that ktui cannot parse."""
+
+
 class RegistryRejectedError(RegistryError):
     """The registry responded with an error status."""
 
@@ -336,7 +340,7 @@ def _compile_descriptor(text: str) -> str:
     try:
         return base64.b64encode(parse_proto(text).SerializeToString()).decode()
     except ValueError as error:
-        raise RegistryError(f"the schema is {error}") from None
+        raise InvalidSchemaError(f"the schema is {error}") from None
 
 
 def parse_registry_url(url: str) -> WebAddress:

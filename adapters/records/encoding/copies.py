@@ -20,7 +20,16 @@ if TYPE_CHECKING:
 _FIELDS: Final = frozenset(
     part + suffix
     for part in RecordPart
-    for suffix in ("", "_type", "_fingerprint", "_format", "_not_decoded", "_digest", "_has_unknown_fields")
+    for suffix in (
+        "",
+        "_type",
+        "_fingerprint",
+        "_format",
+        "_not_decoded",
+        "_digest",
+        "_has_unknown_fields",
+        "_has_no_id",
+    )
 )
 """The fields that `ktui tail --json` writes in `decoded`."""
 _DATE_OR_TIME: Final = re.compile(r"\d\d:\d\d:|\d{4}-\d\d-")

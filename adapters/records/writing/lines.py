@@ -30,6 +30,10 @@ from ktui.frozen import frozen
 if TYPE_CHECKING:
     from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
 
+_TRANSLATED_KEY: Final = (
+    "the key gets another schema ID, so the target's producers may put it in another partition than the one that is "
+    "kept. To place it as they do, omit --keep-partition"
+)
 MAX_LINE_BYTES: Final = 256 << 20
 """The maximum length of an input line. No broker would accept a larger record."""
 _FIELDS: Final = frozenset(
@@ -260,7 +264,10 @@ class JsonLineParser:
         if self.copied_ids is not None and document.get("decoded"):
             translate = self.copied_ids.translate
             if self.key is None and not (encoders and encoders.key):
+                original = key
                 key, line_headers = translate(document, RecordPart.KEY, key, line_headers, number)
+                if self.keeps_partition and key != original:
+                    self.warn(number, _TRANSLATED_KEY)
             if not (encoders and encoders.value):
                 value, line_headers = translate(document, RecordPart.VALUE, value, line_headers, number)
         headers = line_headers + self.headers

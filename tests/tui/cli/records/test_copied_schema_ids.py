@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from unittest.mock import Mock
 from uuid import UUID
@@ -10,6 +11,7 @@ import pytest
 
 from ktui.adapters.changes.harms import Harm
 from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.record import Record, TimestampType
@@ -58,9 +60,15 @@ def target() -> Iterator[StatefulRegistry]:
 class Copy:
     """The result of `ktui tail --json | ktui produce --json`."""
 
-    def __init__(self, source: StatefulRegistry, target: StatefulRegistry) -> None:
-        self._decoder = Decoder(SchemaRegistry(source.url))
-        self._parser = JsonLineParser(copied_ids=CopiedIds(SubjectRegistry(target.url, 10), "copy"))
+    def __init__(self, source: StatefulRegistry, target: StatefulRegistry, files=(), **options) -> None:
+        self._decoder = Decoder(SchemaRegistry(source.url, files=files))
+        self.notes: set[str] = set()
+
+        def warn(_: int, text: str) -> None:
+            self.notes.add(text)
+
+        ids = CopiedIds(SubjectRegistry(target.url, 10), "copy", warn)
+        self._parser = JsonLineParser(copied_ids=ids, warn=warn, **options)
         self.written: list[tuple[object, ...]] = []
         self.harms: list[Harm] = []
 
@@ -151,3 +159,97 @@ async def test_registry_that_cannot_be_read_is_one_harm(source, target) -> None:
     await copy.run(*(NewRecord(framed(number)) for number in ids))
     (harm,) = copy.harms
     assert "HTTP 503" in harm.message
+
+
+def optional(kind: object) -> object:
+    return {"type": "record", "name": "Payment", "fields": [{"name": "amount", "type": ["null", kind]}]}
+
+
+@pytest.mark.parametrize(
+    ("written", "registered", "payload"),
+    [
+        (price(2), price(4), b"\x02\x04\x04\xd2"),
+        (price(2), {"type": "bytes"}, b"\x02\x04\x04\xd2"),
+        (
+            *({"type": "long", "logicalType": f"timestamp-{unit}"} for unit in ("millis", "micros")),
+            b"\x02\x54",
+        ),
+    ],
+    ids=["scale", "no logical type", "unit"],
+)
+async def test_null_in_the_first_record_does_not_hide_another_logical_type(
+    source, target, written, registered, payload
+) -> None:
+    number = source.add("orders-value", optional(written))
+    assert target.add("other-value", optional(registered)) == number
+    records = (NewRecord(framed(number, b"\0")), NewRecord(framed(number, payload)))
+    with pytest.raises(GuardError, match=r"^line 2: "):
+        await Copy(source, target).run(*records)
+    new = target.add("copy-value", optional(written))
+    target.add("copy-value", optional(registered))
+    assert (await Copy(source, target).run(*records))[1] == (framed(new, payload), None, ())
+
+
+async def test_floats_that_are_no_json_numbers_read_alike(source) -> None:
+    number = source.add("orders-value", optional("double"))
+    payloads = (
+        b"\0",
+        *(b"\2" + bytes(6) + end for end in (b"\xf8\x7f", b"\xf0\x7f", b"\0\x80", b"\xf1\x3f")),
+    )
+    records = [NewRecord(framed(number, payload)) for payload in payloads]
+    assert await Copy(source, source).run(*records) == [record[:3] for record in records]
+
+
+@pytest.mark.parametrize("has_framed", [False, True])
+async def test_payload_of_a_schema_file_is_not_taken_for_an_id(source, target, tmp_path, has_framed) -> None:
+    fields = [{"name": "count", "type": "int"}, {"name": "text", "type": "string"}]
+    schema = {"type": "record", "name": "Raw", "fields": fields}
+    (path := tmp_path / "raw.avsc").write_text(json.dumps(schema))
+    new = target.add("copy-value", schema)
+    raw = [b"\2\x0ahello", b"\0\x0ahello"]
+    records = map(NewRecord, raw + [framed(7, raw[0])] * has_framed)
+    written = await Copy(source, target, [SchemaFile("orders", str(path))]).run(*records)
+    assert [value for value, *_ in written] == raw + [framed(new, raw[0])] * has_framed
+
+
+async def test_windowed_key_gets_the_target_id(source, target) -> None:
+    old = source.add("orders-key", PAYMENT)
+    target.add("other-value", SWAPPED)
+    new = target.add("copy-key", PAYMENT)
+    payload = PAYLOAD + (1_700_000_000_000).to_bytes(8)
+    assert await Copy(source, target).run(NewRecord(b"v", framed(old, payload))) == [
+        (b"v", framed(new, payload), ())
+    ]
+
+
+@pytest.mark.parametrize("kind", ["JSON", "AVRO", None])
+async def test_id_of_a_json_schema_must_be_a_json_schema_in_the_target(source, target, kind) -> None:
+    number = source.add("orders-value", {"type": "object"}, "JSON")
+    if kind is not None:
+        target.add("other-value", {"type": "object"} if kind == "JSON" else PAYMENT, kind)
+    records = [NewRecord(framed(number, b'{"a":1}'))] * 2
+    copy = Copy(source, target)
+    assert await copy.run(*records) == [record[:3] for record in records]
+    assert (len(copy.harms), len(copy.notes)) == ((0, 1) if kind == "JSON" else (1, 0))
+
+
+@pytest.mark.parametrize("kind", ["AVRO", "PROTOBUF"])
+async def test_unusable_schema_under_the_same_id_does_not_end_the_search(source, target, kind) -> None:
+    old = source.add("orders-value", PAYMENT)
+    assert target.add("other-value", '"no such type"', kind) == old
+    unmatched = Copy(source, target)
+    await unmatched.run(NewRecord(framed(old)))
+    assert "ktui could not read the schemas" in unmatched.harms[0].message
+    new = target.add("copy-value", PAYMENT)
+    copy = Copy(source, target)
+    assert (await copy.run(NewRecord(framed(old))), copy.harms) == ([(framed(new), None, ())], [])
+
+
+@pytest.mark.parametrize("keeps_partition", [False, True])
+async def test_translated_key_in_a_kept_partition_gets_a_warning(source, target, keeps_partition) -> None:
+    old = source.add("orders-key", PAYMENT)
+    target.add("other-value", SWAPPED)
+    target.add("copy-key", PAYMENT)
+    copy = Copy(source, target, keeps_partition=keeps_partition)
+    await copy.run(NewRecord(b"v", framed(old)))
+    assert len(copy.notes) == keeps_partition
