@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import field
+from dataclasses import field, replace
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.concurrent_reads import best_effort_each
@@ -54,6 +54,8 @@ class KeyPlacement:
     """Whether the principal lacks Read, which is usual for a producer."""
     moved: Mapping[bytes, int] = field(default_factory=dict)
     """The samples that `fit` puts elsewhere today, because partitions were added."""
+    withheld: Unread | None = None
+    """The configs that ktui chose not to read. That must not turn off the checks of a compacted topic."""
 
     @property
     def partitioner(self) -> str:
@@ -79,7 +81,7 @@ class KeyPlacement:
     @property
     def checks_values(self) -> bool:
         """Return whether `check` can object to a record other than a tombstone."""
-        return bool(self.is_compacted) and self.samples is not None
+        return (bool(self.is_compacted) or self.withheld is not None) and self.samples is not None
 
     def require_fit(self) -> None:
         """Raise ConfigError if no partitioner was detected."""
@@ -129,7 +131,22 @@ class KeyPlacement:
             return HARMLESS
         found = (self.samples or {}).get(record.key)
         evidence = "" if found is None else f"This key is in partition {found}. "
-        return (self.misplacement(f"{prefix}{evidence}"),)
+        harm = self.misplacement(f"{prefix}{evidence}")
+        return (harm,) if record.value is None else self._if_compacted(harm)
+
+    def check_any_value(self) -> Findings:
+        """Return what `check` finds for a value, whatever its key is."""
+        return (
+            self._if_compacted(self.misplacement())
+            if self.checks_values and self.is_unexplained
+            else HARMLESS
+        )
+
+    def _if_compacted(self, harm: Harm) -> Findings:
+        if self.withheld is None:
+            return (harm,)
+        possible = replace(harm, message=f"{harm.message} {self.topic.name} may be compacted.")
+        return (Unmeasured(possible, self.withheld, IfUnmeasured.CONFIRM),)
 
     def usual_partitions(self, key: bytes) -> str:
         """Return a sentence with the key's partition under each of the usual partitioners."""

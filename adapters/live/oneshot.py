@@ -723,6 +723,7 @@ async def open_cluster(
     ahead: HeadStart | None = None,
     for_change: bool = False,
     needs_configs: bool | None = None,
+    needs_discovery: bool = False,
     follows_replacement: bool = False,
     with_timeline: bool = True,
     scope: Scope = LIVE,
@@ -737,6 +738,7 @@ async def open_cluster(
 
     `for_change` leaves an address that leads to another cluster to the change executor, which audits its refusal.
     Without `needs_configs`, which defaults to `for_change`, topic configs that could block a broker may be skipped.
+    `needs_discovery` extends that to a cluster whose ZooKeeper ktui cannot find.
     `with_timeline` tracks changes, including unclean leader elections, if the scope follows them.
     """
     changed = asyncio.Event()
@@ -755,6 +757,7 @@ async def open_cluster(
         role=role,
     )
     live_cluster.pool.guard.policy.needs_configs = for_change if needs_configs is None else needs_configs
+    live_cluster.pool.guard.policy.needs_discovery = needs_discovery
     live_cluster.pool.shares_connections = not scope.follows_changes
     live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
     live_cluster.poll.internal_topics.is_on_demand = True

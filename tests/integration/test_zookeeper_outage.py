@@ -13,11 +13,18 @@ from typing import Final
 
 import pytest
 from confluent_kafka import KafkaError, Producer
+from confluent_kafka.admin import (
+    AclBinding,
+    AclOperation,
+    AclPermissionType,
+    AdminClient,
+    ResourcePatternType,
+    ResourceType,
+)
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.sandbox_command import environment
-from tests.support.clients.dead_letters import connect_headers
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.broker_probe import BrokerProbe
 from tests.support.clusters.factory import running_sandbox
@@ -30,15 +37,18 @@ LEAST_RUNS: Final = 4
 """Enough runs of may-stop to block all four handlers, if each blocked one."""
 TOPIC: Final = "orders"
 BROKERS: Final = (1, 2)
+AUTHORIZER: Final = {
+    "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+    "allow.everyone.if.no.acl.found": "true",
+}
 
 pytestmark = [pytest.mark.integration, pytest.mark.extended, pytest.mark.timeout(60 * MINUTES + 900)]
 
 
 @pytest.fixture
-def sandbox(tmp_path: Path) -> Iterator[Sandbox]:
-    spec = SandboxSpec(
-        SandboxMode.ZOOKEEPER, tmp_path / "cluster", len(BROKERS), properties={"num.io.threads": "2"}
-    )
+def sandbox(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Sandbox]:
+    properties = {"num.io.threads": "2", **getattr(request, "param", {})}
+    spec = SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", len(BROKERS), properties=properties)
     with running_sandbox(spec, has_faults=True) as made:
         Librdkafka(made.bootstrap_servers).create(TOPIC, assignment=[[1, 2], [2, 1]])
         yield made
@@ -120,10 +130,6 @@ def test_jobs_in_new_containers_block_no_request_handler(sandbox: Sandbox, tmp_p
     reset = f"group reset billing --topic {TOPIC} --to-earliest --execute"
     limit = {"max.message.bytes": str(1 << 22)}
     Librdkafka(sandbox.bootstrap_servers).create("large", assignment=[[1, 2]], settings=limit)
-    Librdkafka(sandbox.bootstrap_servers).create("dlq", assignment=[[1, 2]])
-    producer = Producer({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
-    producer.produce("dlq", b"failed", headers=list(connect_headers("large", 0, 0, "X", "no")))
-    assert producer.flush(SERVER_PATIENCE_S) == 0
     for _ in range(8):  # Each broker fetches its block of producer IDs from ZooKeeper.
         assert job(f"produce {TOPIC}", "beat\n").returncode == 0
     assert (ran := job(reset)).returncode == 0, ran.stderr
@@ -144,11 +150,48 @@ def test_jobs_in_new_containers_block_no_request_handler(sandbox: Sandbox, tmp_p
         ("group list", ""),
         ("group describe billing", ""),
         (reset, ""),
-        ("dlq send-back dlq --no-transactions --wait 0 --execute", ""),
         ("status", ""),
     ):
         ran = job(command, lines)
         assert ran.returncode == 0, f"{command}: {ran.stderr}"
+    assert [BrokerProbe(sandbox, each).blocked_handlers(of=2) for each in BROKERS] == [0, 0]
+    assert_brokers_serve(sandbox)
+
+
+@pytest.mark.parametrize("sandbox", [AUTHORIZER], indirect=True, ids=["authorizer"])
+def test_producer_that_may_not_discover_zookeeper_blocks_no_request_handler(
+    sandbox: Sandbox, tmp_path: Path
+) -> None:
+    def job(*words: str) -> subprocess.CompletedProcess[str]:
+        state = {"XDG_STATE_HOME": mkdtemp(dir=tmp_path)}
+        return run(state, *words, "-b", sandbox.bootstrap_servers, lines="beat\n")
+
+    admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
+    for operation, permission in (
+        (AclOperation.ALL, AclPermissionType.ALLOW),
+        (AclOperation.DESCRIBE_CONFIGS, AclPermissionType.DENY),
+    ):
+        acl = AclBinding(
+            ResourceType.BROKER,
+            "kafka-cluster",
+            ResourcePatternType.LITERAL,
+            "User:*",
+            "*",
+            operation,
+            permission,
+        )
+        admin.create_acls([acl])[acl].result(SERVER_PATIENCE_S)
+    for broker in BROKERS:
+        wait_until(
+            lambda broker=broker: job("config", "get", "--broker", str(broker)).returncode != 0,
+            SERVER_PATIENCE_S,
+            "the broker has the ACL",
+        )
+    for _ in range(8):  # Each broker fetches its block of producer IDs from ZooKeeper.
+        assert job("produce", TOPIC).returncode == 0
+    sandbox.inject_fault(FaultAction.KILL, "zookeeper-1")
+    for options in ((), ("--key", "c42")) * 4:
+        assert (ran := job("produce", TOPIC, *options)).returncode == 0, ran.stderr
     assert [BrokerProbe(sandbox, each).blocked_handlers(of=2) for each in BROKERS] == [0, 0]
     assert_brokers_serve(sandbox)
 

@@ -41,7 +41,7 @@ from ktui.adapters.changes.optional_reads import (
 )
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
-from ktui.adapters.changes.target_configs import known_configs, read_target_configs
+from ktui.adapters.changes.target_configs import Withheld, known_configs, read_target_configs
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
@@ -393,7 +393,7 @@ async def _detect_partitioner(admin: BrokerAdmin, change: Produce, timeout_s: fl
     placement = await sample_key_placement(admin, change.seen, is_compacted=is_compacted, within_s=timeout_s)
     if change.partitioner == AUTO:
         placement.require_fit()
-    return placement
+    return replace(placement, withheld=change.configs) if isinstance(change.configs, Withheld) else placement
 
 
 def _with_placement_advice(harm: Harm, placement: KeyPlacement) -> Harm:
@@ -409,8 +409,10 @@ def _with_placement_advice(harm: Harm, placement: KeyPlacement) -> Harm:
 def _previewed_harms(change: Produce, placement: KeyPlacement | None) -> tuple[HarmCheck, ...]:
     """Return the harms that any record would cause, for a dry run, which reads no input."""
     harms = []
-    if placement is not None and placement.is_compacted and placement.is_unexplained:
-        harms.append(_with_placement_advice(placement.misplacement(), placement))
+    if placement is not None:
+        harms += [
+            _with_placement_advice(one, placement) for one in harms_to_confirm(placement.check_any_value())
+        ]
     if change.has_text_keys and change.key_sample and (harm := change.key_sample.text_key_harm()):
         harms.append(harm)
     return (HarmCheck.settled(tuple(harms)),) if harms else ()
@@ -450,7 +452,8 @@ class _RecordChecks:
         self._checks_timestamps = True
         """False once no further timestamp can be a finding."""
         self._warned: Findings = ()
-        self._is_compacted = topic_settings(known_configs(change.configs)).is_compacted
+        is_compacted = topic_settings(known_configs(change.configs)).is_compacted
+        self._may_be_compacted = is_compacted or isinstance(change.configs, Withheld)
         if self._placement is not None:
             self._use_placement(self._placement)
 
@@ -496,7 +499,7 @@ class _RecordChecks:
         if (sample := self._placement or self._change.key_sample) is not None:
             self._checks_format = bool(sample.text_key_warning())
             return self._checks_format and _has_number(records.keys)
-        is_worth_a_sample = self._change.has_text_keys and (self._is_compacted or None in records.values)
+        is_worth_a_sample = self._change.has_text_keys and (self._may_be_compacted or None in records.values)
         return is_worth_a_sample and _has_number(records.keys)
 
     async def _check(self, record: NewRecord) -> None:
@@ -560,7 +563,7 @@ class _RecordChecks:
         change = self._change
         assert change.seen is not None
         sample = self._placement or change.key_sample
-        if sample is None and change.has_text_keys and (self._is_compacted or record.value is None):
+        if sample is None and change.has_text_keys and (self._may_be_compacted or record.value is None):
             sample = await _sample_key_format(self._context.admin, change.seen)
         if sample is None:
             return

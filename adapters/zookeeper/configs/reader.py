@@ -44,7 +44,7 @@ from ktui.adapters.zookeeper.configs.discovery import (
 )
 from ktui.adapters.zookeeper.configs.last_values import LastValues
 from ktui.adapters.zookeeper.configs.notifications import ChangeNotifications
-from ktui.adapters.zookeeper.configs.route import end_outage, may_seem_down
+from ktui.adapters.zookeeper.configs.route import end_outage, may_seem_down, note_known_up, was_known_up
 from ktui.adapters.zookeeper.configs.stored import StoredDocument
 from ktui.adapters.zookeeper.configs.znodes import read_topic_configs
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
@@ -105,7 +105,7 @@ class TopicConfigReader:
         """The time before which a last value is read again, if the policy allows."""
         self._policy.reach = lambda: self.reach
         self._policy.outage = lambda: None if self.discovered is None else self.discovered.outage
-        self._policy.is_ensemble_silent = lambda: self.discovered is not None and self.discovered.is_silent
+        self._policy.ensemble_doubt = self._ensemble_doubt
         if self._policy.role is Role.CONSOLE and not self._policy.is_overridden:
             self.last_values = LastValues(StoredDocument(cluster_id, "configs"), topic_ids)
 
@@ -133,6 +133,16 @@ class TopicConfigReader:
     @property
     def is_ensemble_gone(self) -> bool:
         return self.discovered is not None and self.discovered.is_gone
+
+    def _ensemble_doubt(self) -> str | None:
+        """Return why ZooKeeper may be down, unless a broker or the user has just vouched for it."""
+        if self.discovered is not None and self.discovered.is_silent:
+            doubt = "ZooKeeper does not respond"
+        elif self._policy.needs_discovery and not (self._access or self._target.zookeeper):
+            doubt = f"ktui cannot find ZooKeeper ({self.undiscovered_reason})"
+        else:
+            return None
+        return None if was_known_up(self._cluster_id) else doubt
 
     async def read(self, link: Link, names: Sequence[str], keys: Sequence[str] | None) -> ConfigsByTopic:
         if self._policy.is_exempt and not self._policy.are_configs_optional:
@@ -285,6 +295,7 @@ class TopicConfigReader:
             self._checked_at = time.monotonic()
 
     async def _on_read_by_broker(self, link: Link) -> None:
+        note_known_up(self._cluster_id)
         if self._access is None and self.defaults is None and may_seem_down(self._cluster_id):
             with suppress(AdapterError):
                 await self._locate(link)

@@ -7,11 +7,13 @@ from enum import StrEnum
 from math import inf
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections.blocking.persistence import MIN_AGE_S, has_persistent_state
 from ktui.adapters.zookeeper.configs.stored import StoredDocument, digest
 
 NO_ACCESS_RETRY_S: Final = 600.0
 _TRIAL_INTERVAL_S: Final = 12 * 3600.0
 """Longer than most outages, because each trial during one blocks a broker thread."""
+_KNOWN_UP: Final = "known-up"
 _LEGACY: Final = "reach"
 """The file in which 0.5.0 kept one flag for all routes. It is only read."""
 
@@ -74,8 +76,21 @@ def state_after(state: RouteState, cause: Cause, *, is_known_up: bool) -> RouteS
     return RouteState.LOST if state.was_reached else RouteState.FAILING
 
 
+def note_known_up(cluster_id: str | None) -> None:
+    """Record that a broker or the user vouches for ZooKeeper. Only a new state directory needs that."""
+    if not (has_persistent_state() or was_known_up(cluster_id)):
+        StoredDocument(cluster_id, _KNOWN_UP).save()
+
+
+def was_known_up(cluster_id: str | None) -> bool:
+    """Return whether `note_known_up` was called in the time for which a state directory counts as new."""
+    age_s = StoredDocument(cluster_id, _KNOWN_UP).age_s()
+    return age_s is not None and age_s < MIN_AGE_S
+
+
 def end_outage(cluster_id: str | None) -> bool:
     """Record that the cluster's failing routes are only closed to ktui, and return whether there were any."""
+    note_known_up(cluster_id)
     failing = [
         each for each in StoredDocument.matching(cluster_id, "route-*") if _saved_state(each).seems_down
     ]

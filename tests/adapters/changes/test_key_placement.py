@@ -9,11 +9,15 @@ from zlib import crc32
 
 import pytest
 
+from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.harms import HarmKind
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.client.connections.blocking.policy import DeniedByPolicyError
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.adapters.records.writing.new_records import NewRecord, NewRecords
 from ktui.tui.dialogs.records.produce_form import SingleRecord, write
@@ -48,6 +52,9 @@ class Users:
         self.cluster.configs["users"]["cleanup.policy"] = policy
         for key in KEYS[:keys]:
             self.logs[place(key) % 6].append([(key, value)])
+
+    def withhold_configs(self) -> None:
+        self.cluster.intercept(ApiKey.DESCRIBE_CONFIGS, Mock(side_effect=DeniedByPolicyError("not sent")))
 
     def executor(self, *, is_dry_run: bool = False) -> ChangeExecutor:
         return ChangeExecutor(
@@ -253,3 +260,45 @@ async def test_text_number_among_binary_keys_is_a_harm_wherever_it_is_in_a_batch
         await executor.apply(await executor.plan(change))
     assert [harm.kind for harm in change.tally.harms] == [HarmKind.WRITE_MALFORMED_RECORDS]
     assert None not in log.values()
+
+
+@pytest.mark.parametrize("place", [custom, grown])
+@pytest.mark.parametrize("value", [b"new", None])
+async def test_record_that_may_miss_its_key_is_a_harm_if_ktui_has_skipped_the_configs(
+    users, place, value
+) -> None:
+    users.fill(place)
+    users.withhold_configs()
+    key = next(key for key in KEYS if place(key) % 6 != java(key) % 6)
+    with pytest.raises(GuardError, match="--confirm users"):
+        await users.write(NewRecord(value, key))
+
+
+async def test_dry_run_lists_an_unknown_partitioner_if_ktui_has_skipped_the_configs(users) -> None:
+    users.fill(custom)
+    users.withhold_configs()
+    (harm,) = (await users.executor(is_dry_run=True).plan(Produce("users", Given(), has_keys=True))).harms
+    assert "users may be compacted. ktui could not read the configs of users: not sent." in harm.message
+
+
+async def test_number_among_binary_keys_is_a_harm_if_ktui_has_skipped_the_configs(users) -> None:
+    users.logs[0].append([(number.to_bytes(8), b"v") for number in range(30)])
+    users.withhold_configs()
+    with pytest.raises(GuardError, match="--confirm users"):
+        await users.write(NewRecord(b"new", b"7", partition=0), has_text_keys=True)
+
+
+async def test_skipped_configs_stop_no_key_that_goes_where_the_topic_has_it(users) -> None:
+    users.fill(crc32)
+    users.withhold_configs()
+    await users.assert_placed(crc32)
+    assert users.notes == []
+
+
+async def test_skipped_configs_change_nothing_for_a_principal_that_may_not_read_them(users) -> None:
+    users.fill(custom, "delete")
+    users.withhold_configs()
+    users.cluster.granted[ResourceKind.TOPIC, "users"] = frozenset(
+        {AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE}
+    )
+    await users.assert_placed(java)

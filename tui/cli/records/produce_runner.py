@@ -37,8 +37,9 @@ from ktui.adapters.schemas.copied_ids import CopiedIds, UnresolvedSchemaError
 from ktui.adapters.schemas.plain_records import TopicSchemas, look_up_schemas
 from ktui.adapters.schemas.subjects import call_registry
 from ktui.frozen import frozen
-from ktui.tui.cli.changes.run_change import is_interactive, report_dry_run, report_lost
+from ktui.tui.cli.changes.run_change import report_dry_run, report_lost
 from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note
+from ktui.tui.cli.interactive import is_interactive
 from ktui.tui.cli.printing import print_change_result
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records.produce_check import CheckedItem, ProduceCheck, ask_about_harms
@@ -179,7 +180,7 @@ async def produce_lines(
         if by is not None or target.schema_files:
             lines = replace(lines, encoders=await call_registry(partial(_load_encoders, target, topic, by)))
         if isinstance(lines, JsonLineParser) and (url := target.schema_registry if by is None else by.url):
-            lines = replace(lines, copied_ids=CopiedIds(open_registry(target, url), topic))
+            lines = replace(lines, copied_ids=CopiedIds(open_registry(target, url), topic, lines.warn))
         schemas = await look_up_schemas(target, topic) if by is None else TopicSchemas()
         check = ProduceCheck(topic, schemas, lines, is_single_record)
         if schemas.failure:
@@ -213,7 +214,11 @@ async def _run_produce(
     """Plan and apply the change, print its result and return the exit code."""
     topic = change.topic
     tally = change.tally
-    async with open_cluster(target, for_change=True, needs_configs=False, scope=CHANGE) as cluster:
+    # Only the topic's retention shows whether a kept timestamp loses its record.
+    needs_configs = isinstance(records.lines, JsonLineParser) and records.lines.keeps_timestamp
+    async with open_cluster(
+        target, for_change=True, needs_configs=needs_configs, needs_discovery=True, scope=CHANGE
+    ) as cluster:
         with in_background(_preload_if_distant()):
             await cluster.wait_until_reachable()
         plan = await cluster.operator.plan(change)

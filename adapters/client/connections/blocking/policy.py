@@ -106,8 +106,10 @@ class BlockingPolicy:
         """The situations in which a console's current pass over the topic configs may use a broker."""
         self.needs_configs = False
         """Whether the command is useless without topic configs, because the user has asked for them or for a change."""
-        self.is_ensemble_silent: Callable[[], bool] = lambda: False
-        """Whether a discovered ensemble does not respond. A firewall and an outage look alike."""
+        self.needs_discovery = False
+        """Whether an optional read is also skipped if ktui cannot find the ensemble."""
+        self.ensemble_doubt: Callable[[], str | None] = lambda: None
+        """The reason why ZooKeeper may be down unnoticed, if there is one. A firewall and an outage look alike."""
         self.trial_until = -inf
         """The end of an attempt of `status` to read from a broker, although ZooKeeper has always refused ktui."""
         self._started_at = time.monotonic()
@@ -147,14 +149,15 @@ class BlockingPolicy:
 
     def allows_config_read(self) -> bool:
         """Return whether the current task may ask a broker for topic configs."""
-        return self.allows() and not self._skips_configs()
+        return self.allows() and self._reason_to_skip() is None
 
-    def _skips_configs(self) -> bool:
-        """Return whether an optional read could add to blocked threads that this process knows nothing of."""
-        if not (self.are_configs_optional and self.is_ensemble_silent()):
-            return False
+    def _reason_to_skip(self) -> str | None:
+        """Return why an optional read could add to blocked threads that this process knows nothing of, or None."""
         # A monitor may run for months on a read-only file system.
-        return not has_persistent_state() and time.monotonic() - self._started_at < MIN_AGE_S
+        if not self.are_configs_optional or time.monotonic() - self._started_at >= MIN_AGE_S:
+            return None
+        doubt = self.ensemble_doubt()
+        return None if doubt is None or has_persistent_state() else doubt
 
     def denial(self, api: str) -> DeniedByPolicyError:
         """Return the error that says why a request was not sent, and how to send it."""
@@ -166,11 +169,11 @@ class BlockingPolicy:
         if self.role is not Role.CONSOLE or self.is_exempt:
             if outage is not None:
                 return self._explain_outage(outage)
-            if self._skips_configs():
+            if (doubt := self._reason_to_skip()) is not None:
                 return (
-                    "ZooKeeper does not respond, and if it is down, the request blocks a broker thread. ktui "
-                    "takes that risk only if its state directory is at least ten minutes old. Keep that "
-                    f"directory between runs, or use {OVERRIDE} if ZooKeeper is up"
+                    f"{doubt}. If it is down, the request blocks a broker thread, so ktui skips optional reads "
+                    "until its state directory is ten minutes old. Keep that directory between runs, or use "
+                    f"{OVERRIDE} if ZooKeeper is up"
                 )
             if reach is Reach.DOUBTFUL:
                 return (

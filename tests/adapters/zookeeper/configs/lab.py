@@ -51,11 +51,12 @@ class Lab:
         return head + struct.pack(">i", len(configs)) + b"".join(entries)
 
     @asynccontextmanager
-    async def process(self, role, *, is_job=False, **options):
+    async def process(self, role, *, is_job=False, needs_discovery=False, **options):
         """Run a process. A command needs the configs, as `config get` does, unless it `is_job`, as `produce` is."""
         lookup = create_broker_lookup(ConnectionConfig((self.cluster.addresses[1],), **options))
         lookup.pool.guard.policy.role = role
         lookup.pool.guard.policy.needs_configs = role is Role.COMMAND and not is_job
+        lookup.pool.guard.policy.needs_discovery = needs_discovery
         try:
             yield lookup
         finally:

@@ -90,3 +90,28 @@ async def test_watch_without_a_state_directory_reads_once_it_has_run_long_enough
         assert await min_isr(watch) == WITHHELD
         monkeypatch.setattr(policy, "MIN_AGE_S", 0)
         assert await min_isr(watch) == FROM_BROKER
+
+
+async def test_producer_that_may_not_discover_zookeeper_skips_its_read_in_a_new_state_directory(
+    lab, monkeypatch, tmp_path
+):
+    inject("denied", lab, monkeypatch)
+    assert "needs DescribeConfigs on Cluster" in await plan(lab, is_job=True, needs_discovery=True)
+    assert lab.blocking_requests == 0
+    age_files(tmp_path, hours=1)
+    assert await plan(lab, is_job=True, needs_discovery=True) == FROM_BROKER
+
+
+@pytest.mark.parametrize("fault", ["sasl", "other cluster"])
+async def test_producer_asks_a_broker_if_zookeeper_responds_without_admitting_it(lab, fault, monkeypatch):
+    inject(fault, lab, monkeypatch)
+    assert await plan(lab, is_job=True, needs_discovery=True) == FROM_BROKER
+
+
+@pytest.mark.parametrize("fault", ["refused", "firewall"])
+@pytest.mark.parametrize("witness", ["broker", "user"])
+async def test_job_reads_once_someone_has_vouched_for_zookeeper(lab, fault, witness, monkeypatch):
+    inject(fault, lab, monkeypatch)
+    assert await lab.run(Role.COMMAND, is_job=True) == WITHHELD
+    await (lab.run(Role.COMMAND) if witness == "broker" else lab.doctor(retry=True))
+    assert await lab.run(Role.COMMAND, is_job=True) == FROM_BROKER
