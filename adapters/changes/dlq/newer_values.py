@@ -8,7 +8,8 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import AsyncIterator, Iterable, Mapping
+from contextlib import asynccontextmanager
 from hashlib import blake2b
 from typing import Final, NamedTuple
 
@@ -60,8 +61,12 @@ class _Latest(NamedTuple):
 class NewerValues:
     """The latest records of some keys in one compacted topic. Its methods that read raise AdapterError."""
 
-    def __init__(self, topic: TopicDescription, replacements: Mapping[RecordId, Replacement]) -> None:
+    def __init__(
+        self, topic: TopicDescription, replacements: Mapping[RecordId, Replacement], *, within_s: float | None
+    ) -> None:
+        """`within_s` limits each read of a topic whose cleanup policy is unknown."""
         self._topic = topic
+        self._within_s = within_s
         self.replacements = dict(replacements)
         self._keys = {one.key for one in replacements.values()}
         self._planned = {(one.key, one.value_digest) for one in replacements.values()}
@@ -90,20 +95,33 @@ class NewerValues:
                     self._missing_originals[index].add(offset)
             if not one.original or one.original[0] != one.partition:
                 self._positions[one.partition] = logs[one.partition].start
-        await self._read(reader, logs, skips_sent_back=False)
+        async with self._time_limit("the scan"):
+            await self._read(reader, logs, skips_sent_back=False)
 
     async def catch_up(self, client: KafkaClient) -> None:
         """Read what producers have written since. A run's own records are no newer than the rest of its plan."""
         reader = self._reader(client)
-        for _ in range(_MAX_PASSES):
-            started = time.monotonic()
-            logs = await _offsets(reader, self._positions)
-            reading_from = time.monotonic()
-            await self._read(reader, logs, skips_sent_back=True)
-            # On a slow link, the round trips alone can take seconds.
-            if time.monotonic() - reading_from < _CURRENT_S + len(logs) * (reading_from - started):
-                return
+        async with self._time_limit(f"the scan of {self._topic.name} for newer values"):
+            for _ in range(_MAX_PASSES):
+                started = time.monotonic()
+                logs = await _offsets(reader, self._positions)
+                reading_from = time.monotonic()
+                await self._read(reader, logs, skips_sent_back=True)
+                # On a slow link, the round trips alone can take seconds.
+                if time.monotonic() - reading_from < _CURRENT_S + len(logs) * (reading_from - started):
+                    return
         raise NoResponseError(f"{self._topic.name} grows too fast to be checked for newer values")
+
+    @asynccontextmanager
+    async def _time_limit(self, subject: str) -> AsyncIterator[None]:
+        try:
+            async with asyncio.timeout(self._within_s):
+                yield
+        except TimeoutError:
+            raise NoResponseError(
+                f"{subject} took more than {self._within_s:g}s. Raise --timeout, or grant DescribeConfigs on "
+                "the topic, so that ktui scans it only if it is compacted"
+            ) from None
 
     def is_superseded(self, record_id: RecordId) -> bool:
         """Return whether the dead letter's key may have got another value, or a tombstone, after its original."""

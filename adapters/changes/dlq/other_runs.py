@@ -47,19 +47,17 @@ async def check_other_runs(admin: BrokerAdmin, change: SendBack, choice: SendBac
     )
     if last is None:
         return HARMLESS
-    if isinstance(last, Unread):  # The targets are the only other evidence.
-        started_at = None
-    elif choice.history and covers_all_runs(choice.journal, last.producer_id, last.producer_epoch):
+    if isinstance(last, Unread):  # Searching the targets on every run would delay the usual principal.
+        message = "If another user or machine has sent these dead letters back, they will be duplicated."
+        return (Unmeasured(Harm(HarmKind.DUPLICATE_RECORDS, message, change.topic), last, IfUnmeasured.WARN),)
+    if choice.history and covers_all_runs(choice.journal, last.producer_id, last.producer_epoch):
         return HARMLESS
-    else:
-        started_at = last.started_at
     # A run that began no transaction has erased the time of the run before it.
-    last_run_ms = int((started_at or time.time()) * 1_000)
+    last_run_ms = int((last.started_at or time.time()) * 1_000)
     scans = [_TargetScan(admin, target.topic, choice) for target in choice.written_to]
     await gather_all(scan.run(last_run_ms) for scan in scans)
-    were = "may have been" if isinstance(last, Unread) else "were"
     doubt = (
-        f"Dead letters from {change.topic} {were} sent back before. Any that another user or machine sent will be "
+        f"Dead letters from {change.topic} were sent back before. Any that another user or machine sent will be "
         "duplicated."
     )
     return tuple(

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from ktui.adapters.changes.dlq.newer_values import NewerValues
 from ktui.adapters.changes.dlq.plan_text import format_dead_letter_count, format_superseded
 from ktui.adapters.changes.dlq.selection import SendBackSelection
@@ -11,8 +13,12 @@ from ktui.adapters.changes.harms import HARMLESS, Findings, Harm, HarmKind, IfUn
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.kept_timestamps import check_expiry
 from ktui.adapters.changes.key_placement import NAME_A_PARTITIONER, unread_keys
+from ktui.adapters.changes.optional_reads import optional_timeout_s
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
+
+_UNKNOWN_POLICY_SCAN_S: Final = 10.0
+"""A topic that only may be compacted can be an event log that takes hours to read."""
 
 
 async def scan_for_newer_values(
@@ -25,11 +31,16 @@ async def scan_for_newer_values(
         name = target.topic.name
         if not (replacements := choice.replacements.get(name)):
             continue
-        scan = NewerValues(target.topic, replacements)
+        if isinstance(target.configs, Unread) and replaces_newer:  # The scan could only ask the same again.
+            findings[name] = _unscanned(target, target.configs)
+            continue
+        within_s = None if target.is_compacted else optional_timeout_s(_UNKNOWN_POLICY_SCAN_S)
+        scan = NewerValues(target.topic, replacements, within_s=within_s)
         try:
             await scan.scan(admin.client)
         except AdapterError as error:
-            findings[name] = _unscanned(target, error)
+            unread = Unread.from_error(error, f"the records of {name}", f"Read on topic {name}")
+            findings[name] = _unscanned(target, unread)
             continue
         superseded = [record_id for record_id in scan.replacements if scan.is_superseded(record_id)]
         if superseded and replaces_newer:
@@ -45,15 +56,14 @@ async def scan_for_newer_values(
     return scans, findings
 
 
-def _unscanned(target: TargetTopic, error: AdapterError) -> Unmeasured:
+def _unscanned(target: TargetTopic, unread: Unread) -> Unmeasured:
     name = target.topic.name
     text = (
-        f"{name} {target.compaction_clause}, and could not be checked for newer values. In a compacted topic, "
+        f"{name} {target.compaction_clause}, and was not checked for newer values. In a compacted topic, "
         "each record sent back replaces the current value of its key."
     )
-    if isinstance(target.configs, Unread):
+    if isinstance(target.configs, Unread) and target.configs is not unread:
         text = f"{text} {target.configs.text}"
-    unread = Unread.from_error(error, f"the records of {name}", f"Read on topic {name}")
     return Unmeasured(Harm(HarmKind.REPLACE_NEWER_VALUES, text, name), unread, IfUnmeasured.CONFIRM)
 
 

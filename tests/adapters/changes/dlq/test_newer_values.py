@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
+import asyncio
+
 import pytest
 
+from ktui.adapters.changes.dlq import newer_values
 from ktui.adapters.changes.dlq.selection import SendBack
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.errors import GuardError, NoResponseError
 from ktui.adapters.dlq.dead_letter import SENT_BACK_HEADER
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.partition import NOW_MS, StoredBatch
+from tests.support.virtual_time import run_virtual
 
 pytestmark = pytest.mark.slow
 
@@ -166,3 +170,40 @@ async def test_target_without_readable_configs_or_records_needs_the_phrase(stage
     (harm,) = (await stage.plan(to="accounts")).harms
     assert "accounts may be compacted" in harm.message
     assert "needs Read on topic accounts" in harm.message
+
+
+@pytest.fixture
+def slow_scan(monkeypatch) -> None:
+    """Make each fetch of the scan wait for a minute, as the bandwidth limit does for a large topic."""
+    monkeypatch.setattr(newer_values.BandwidthLimiter, "ready", lambda _: asyncio.sleep(60))
+
+
+def test_long_scan_of_a_compacted_topic_is_finished(stage, slow_scan, monkeypatch):
+    assert not run_virtual(stage.plan(), monkeypatch).harms
+
+
+def test_long_scan_is_given_up_if_the_cleanup_policy_is_unknown(
+    stage, without_configs, slow_scan, monkeypatch
+):
+    (harm,) = run_virtual(stage.plan(), monkeypatch).harms
+    assert "Raise --timeout, or grant DescribeConfigs" in harm.message
+
+
+def test_run_stops_if_a_topic_of_unknown_policy_outgrows_its_scan(
+    stage, without_configs, request, monkeypatch
+):
+    async def run() -> None:
+        plan = await stage.plan()
+        request.getfixturevalue("slow_scan")
+        stage.write(b"eve", b"99")
+        await stage.send(plan)
+
+    with pytest.raises(NoResponseError, match="grant DescribeConfigs"):
+        run_virtual(run(), monkeypatch)
+
+
+async def test_phrase_spares_a_topic_of_unknown_policy_the_scan(stage, without_configs, monkeypatch):
+    monkeypatch.delattr(newer_values.NewerValues, "scan")
+    stage.write(b"ann", b"99")
+    plan = await stage.plan(replaces_newer=True)
+    assert await stage.send(plan, PHRASE) == (OutcomeState.DONE, [b"10", b"20"])

@@ -12,6 +12,7 @@ from ktui.adapters.changes.dlq.selection import SendBack
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.time_lookup.lookup import TimeLookup
 from ktui.adapters.client.time_lookup.results import UntimedRecordsError
 from ktui.adapters.common.errors import GuardError
@@ -159,8 +160,9 @@ async def test_partition_is_read_from_its_start_if_a_lookup_by_time_is_inconclus
     assert "already sent 1 dead letter back to orders: 0:0." in harm.message
 
 
-async def test_targets_are_searched_if_the_transactional_id_cannot_be_described(team: Team) -> None:
-    await team.send("ann", first=1)
-    team.cluster.disable(ApiKey.DESCRIBE_TRANSACTIONS)
-    assert len((await team.plan("bob")).harms) == 1
-    assert not (await team.plan("ann")).harms
+async def test_hidden_transactional_id_gets_a_warning_instead_of_a_search(team: Team) -> None:
+    team.orders.append([(b"key", b"a")], timestamp=team.now_ms)
+    team.cluster.reject(ApiKey.DESCRIBE_TRANSACTIONS, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+    plan = await team.plan("bob")
+    assert (plan.harms, team.cluster.lookups) == ((), [])
+    assert any("needs Describe on transactional ID ktui-send-back-dlq" in text for text in plan.warnings)

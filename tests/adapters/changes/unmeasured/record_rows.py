@@ -111,6 +111,14 @@ def restore_without_configs(stage: Stage) -> Change:
     return RestoreTopic(path, "copy", configs={} if stage.is_harmful else {"cleanup.policy": "compact"})
 
 
+def restore_into_compacted(stage: Stage) -> Change:
+    stage.directory.mkdir()
+    stage.cluster.create("copy")
+    stage.cluster.configs["copy"]["cleanup.policy"] = "compact"
+    path = write_backup(stage.directory / "file", [stored(0)], configs=None, inherited_configs=None)
+    return RestoreTopic(path, "copy", configs={} if stage.is_harmful else {"cleanup.policy": "compact"})
+
+
 def restore_expiring(stage: Stage) -> Change:
     harmed_by_a_write(stage)
     stage.directory.mkdir()
@@ -142,13 +150,18 @@ RECORD_ROWS: Final = {
         ),
     ),
     "older value sent back": Row(send_back_older_value, None, needs=SEND_BACK),
-    "newer value replaced": Row(replace_newer_value, HarmKind.REPLACE_NEWER_VALUES, needs=SEND_BACK),
+    "newer value replaced": Row(
+        replace_newer_value,
+        HarmKind.REPLACE_NEWER_VALUES,
+        needs=SEND_BACK
+        | {ApiKey.DESCRIBE_CONFIGS: "Whoever asks to replace newer values confirms it without a scan."},
+    ),
     "dead letter sent back twice": Row(
         send_back_again,
         HarmKind.DUPLICATE_RECORDS,
         needs=SEND_BACK,
         passes=dict.fromkeys(
-            (ApiKey.LIST_OFFSETS, ApiKey.FETCH),
+            (ApiKey.DESCRIBE_TRANSACTIONS, ApiKey.LIST_OFFSETS, ApiKey.FETCH),
             "Sending back needs only Write on the target, and a duplicate loses nothing.",
         ),
     ),
@@ -167,6 +180,14 @@ RECORD_ROWS: Final = {
         ),
     ),
     "restore without configs": Row(restore_without_configs, None, needs=VALIDATION),
+    "restore of an unknown policy into a compacted topic": Row(
+        restore_into_compacted,
+        None,
+        needs={
+            ApiKey.DESCRIBE_CONFIGS: "The target's configs decide whether it keeps the records.",
+            ApiKey.LIST_OFFSETS: "The target must be empty.",
+        },
+    ),
     "restore of expiring records": Row(restore_expiring, None, needs=VALIDATION),
     "new topic with a wrong unit": Row(create_with_wrong_unit, HarmKind.LOSE_RECORDS),
 }
