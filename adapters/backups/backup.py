@@ -39,7 +39,7 @@ from ktui.adapters.client.time_lookup.results import InconclusiveLookupError, Kn
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topic_names import is_internal_name
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConfigError, GuardError
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConfigError, FailureKind, GuardError
 from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dlq.masks import DeadLetterMasks
@@ -85,10 +85,18 @@ class BackupResult:
     """Whether the offsets that the header lists as held back are known to include no committed record."""
     is_in_doubt: bool = False
     """Whether a coordinator has failed, or other brokers contradict the metadata from which the topic was read."""
+    configs_error: AdapterError | None = field(default=None, repr=False, compare=False)
+    """The reason why the header lacks the configs."""
 
     @property
     def is_complete(self) -> bool:
-        """Whether the file holds every committed record up to the high watermarks, or its key's newer record."""
+        """Whether the file holds every committed record up to the high watermarks, or its key's newer record.
+
+        It must hold the configs too, unless they were denied or ktui chose not to request them.
+        """
+        error = self.configs_error
+        if error is not None and error.kind not in (FailureKind.DENIED, FailureKind.WITHHELD):
+            return False
         return not self.trailer.gaps and (self.lacks_only_uncommitted or not self.header.held_back)
 
 
@@ -163,7 +171,7 @@ async def back_up_topic(
     # The groups come before the end offsets, so that no restored group skips a record.
     groups = await read_topic_groups(client, topic)
     ranges, share, is_whole = await _read_ranges(reader, options)
-    header, config_notes = await _read_header(client, topic, ranges, groups)
+    header, configs_error = await _read_header(client, topic, ranges, groups)
     reserved = RESERVED_BYTES if options.checks_space else 0
     try:
         if options.checks_space:
@@ -181,14 +189,24 @@ async def back_up_topic(
             await _check_same_topic(client, reader, download)
             holes = await _count_unexplained(sizes, header, download)
             trailer = download.trailer(
-                [*config_notes, *_scope_notes(topic, options, groups), *_hole_notes(holes)], final_ends
+                [*_config_notes(configs_error), *_scope_notes(topic, options, groups), *_hole_notes(holes)],
+                final_ends,
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
             epochs = tuple(partition.leader_epoch for partition in topic.partitions)
             is_in_doubt = groups.has_failed or (topic.doubt is not None and topic.doubt.is_dispute)
             return BackupResult(
-                path, file_bytes, header, trailer, writer.file_end, epochs, holes, is_whole, is_in_doubt
+                path,
+                file_bytes,
+                header,
+                trailer,
+                writer.file_end,
+                epochs,
+                holes,
+                is_whole,
+                is_in_doubt,
+                configs_error,
             )
     except OSError as error:
         raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
@@ -237,19 +255,15 @@ def _by_partition[T](results: Mapping[int, T | AdapterError]) -> list[T]:
 
 async def _read_header(
     client: KafkaClient, topic: TopicDescription, ranges: list[PartitionRange], groups: TopicGroups
-) -> tuple[Header, list[str]]:
+) -> tuple[Header, AdapterError | None]:
     """Return the header, and the reason if it lacks the configs."""
-    notes = []
+    configs_error = None
     try:
         described = await client.topic_configs(topic.name)
     except AdapterError as error:
         # The records are worth saving, and a restore asks for the configs that matter.
         own = inherited = None
-        notes.append(
-            "Reading the configs requires DescribeConfigs on the topic."
-            if isinstance(error, AuthorizationError)
-            else f"The configs could not be read: {str(error).rstrip('.')}."
-        )
+        configs_error = error
     else:
         values = {key: one.value for key, one in sorted(described.items()) if one.value is not None}
         own = {key: value for key, value in values.items() if described[key].source is ConfigSource.TOPIC}
@@ -269,7 +283,14 @@ async def _read_header(
         groups=dict(sorted(groups.offsets.items())),
         group_errors=groups.errors,
     )
-    return header, notes
+    return header, configs_error
+
+
+def _config_notes(error: AdapterError | None) -> Iterator[str]:
+    if isinstance(error, AuthorizationError):
+        yield "Reading the configs requires DescribeConfigs on the topic."
+    elif error is not None:
+        yield f"The configs could not be read: {str(error).rstrip('.')}."
 
 
 async def _check_same_topic(client: KafkaClient, reader: PartitionReader, download: Download) -> None:

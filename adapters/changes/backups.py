@@ -25,6 +25,7 @@ from ktui.adapters.backups.verification import Progress, verify_backup
 from ktui.adapters.changes.disputes import describe_on_all_brokers
 from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.harm_evidence import Unread
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -96,7 +97,7 @@ def plan_backup(
     directory: Path,
     topic_bytes: int | None,
     *,
-    has_configs: bool,
+    configs: Mapping[str, str] | Unread,
 ) -> tuple[BackupOptions, tuple[GuardRefusal, ...]]:
     """Choose the backup's file, and return a refusal if the backup is already known to fail."""
     path = directory.absolute() / default_file_name(topic.name)
@@ -108,18 +109,18 @@ def plan_backup(
             if not existing.is_dir() or not os.access(existing, os.W_OK | os.X_OK):
                 raise ConfigError(f"{existing} is not a writable directory.")
             check_space(existing, topic_bytes or 0)
-            if not has_configs:
-                raise _missing_configs_error(topic.name)
+            if isinstance(configs, Unread):
+                raise _missing_configs_error(configs)
     except GuardError as error:
         return options, (GuardRefusal(GuardName.BACKUP, str(error)),)
     return options, ()
 
 
-def _missing_configs_error(name: str) -> AdapterError:
+def _missing_configs_error(configs: Unread, kept: Path | None = None) -> AdapterError:
+    where = "" if kept is None else f" The backup without them is {kept}."
     return AdapterError(
-        "the topic's configs could not be read, so a restore would lack its cleanup policy and retention. ktui "
-        f"needs DescribeConfigs on topic {name}. To accept the loss of the configs, run `ktui topic backup`, and "
-        "then delete the topic without --backup."
+        f"without the topic's configs, a restore would lack its cleanup policy and retention. {configs.text}{where} "
+        "To accept the loss of the configs, run `ktui topic backup`, and then delete the topic without --backup."
     )
 
 
@@ -154,11 +155,12 @@ async def _take_backup(
         await _check_addresses(context.admin, topic, checked)
         make_private_directory(options.path.parent)
         result = await _back_up(context.admin, topic, options, partial(report, "Backing up"))
+        if (error := result.configs_error) is not None and not result.trailer.gaps:
+            unread = Unread.from_error(error, "the configs", f"DescribeConfigs on topic {change.name}")
+            raise _missing_configs_error(unread, result.path)
         if not result.is_complete or result.header.group_errors:
             reason = next(backup_warnings(result.header, result.trailer))
             raise AdapterError(f"{reason} The partial backup is {result.path}. {_OVERRIDE}")
-        if result.header.configs is None:
-            raise _missing_configs_error(change.name)
         await verify_backup(result.path, partial(report, "Verifying the backup of"))
         if result.unexplained_offsets and not change.assumes_compaction:
             raise AdapterError(

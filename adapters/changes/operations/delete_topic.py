@@ -18,6 +18,7 @@ from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, Permis
 from ktui.adapters.changes.disputes import IGNORE_DISPUTE, topic_to_delete
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.groups.readers import read_topic_use
+from ktui.adapters.changes.harm_evidence import Unread, read_evidence
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
@@ -99,9 +100,9 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
         topic = await topic_to_delete(context.admin, change, is_thorough=_has_thorough_check(change))
-        reading_overrides = best_effort(context.admin.overrides(topic.name))
+        reading_overrides = _read_overrides(context.admin, topic.name)
         reading_moves = read_reassignments(context.admin, topic, context.target.timeout_s)
-        (overrides, settings), defaults, size, last_write_ms, ranges, (use, moves) = await asyncio.gather(
+        (configs, settings), defaults, size, last_write_ms, ranges, (use, moves) = await asyncio.gather(
             gather_pair(reading_overrides, read_settings(context.admin, topic.name)),
             best_effort(context.admin.defaults()),
             best_effort(context.admin.bytes_on_disk(topic)),
@@ -109,7 +110,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             _known_ranges(context.admin, topic, context.target.timeout_s),
             gather_pair(read_topic_use(context, topic), reading_moves),
         )
-        overrides = unknown_to_none(overrides)
+        overrides = None if isinstance(configs, Unread) else configs
         consumers, no_new_consumers = use
         definition = topic_definition(with_target_replicas(topic, moves), overrides)
         offsets = total_offset_span(topic, ranges)
@@ -146,7 +147,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             preconditions=no_new_consumers,
         )
         if change.backup_directory is not None:  # The backup has its own check for new records.
-            return _with_backup(context, draft, topic, change.backup_directory)
+            return _with_backup(context, draft, topic, change.backup_directory, configs)
         return await _expecting_no_writes(context, draft, topic, ranges)
 
     async def refreshed(self, admin: BrokerAdmin, plan: ChangePlan) -> ChangePlan:
@@ -171,6 +172,12 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         context.report_sent(plan)
         evidence = await send_deletion(context, change, plan.definitions[0])
         return replace(evidence, notes=(*evidence.notes, *notes))
+
+
+async def _read_overrides(admin: BrokerAdmin, name: str) -> Mapping[str, str] | Unread:
+    denied = Unread("the configs", f"DescribeConfigs on topic {name}")
+    overrides = await read_evidence(admin.overrides(name), denied.what, denied.permission)
+    return denied if overrides is None else overrides
 
 
 def _request_text(topic: TopicDescription) -> str:
@@ -267,17 +274,18 @@ async def _is_written(context: PlanContext, topic: TopicDescription, now_ms: int
 
 
 def _with_backup(
-    context: PlanContext, draft: PlanDraft, topic: TopicDescription, directory: Path
+    context: PlanContext,
+    draft: PlanDraft,
+    topic: TopicDescription,
+    directory: Path,
+    configs: Mapping[str, str] | Unread,
 ) -> PlanDraft:
     """Add a backup to the draft of a deletion."""
     from ktui.adapters.changes.backups import plan_backup
 
     assert isinstance(draft.change, DeleteTopic)
     assert draft.impact is not None
-    has_configs = draft.definitions[0].overrides is not None
-    backup, refusals = plan_backup(
-        context, topic, directory, draft.impact.size_bytes, has_configs=has_configs
-    )
+    backup, refusals = plan_backup(context, topic, directory, draft.impact.size_bytes, configs=configs)
     return replace(
         draft,
         change=replace(draft.change, backup=backup),

@@ -136,19 +136,25 @@ class RestorePlanner:
         """Refuse to let the cluster's defaults decide what is deleted, if the backup lacks the source's configs."""
         if self._header.configs is not None or not (keys := guessed_configs(configs, chosen)):
             return
-        settings = [f"{key}={'POLICY' if key == 'cleanup.policy' else '-1'}" for key in keys]
-        remedy = (
-            f"First run `{self._change.config_command(*settings)}`"
-            if topic_exists
-            else f"Restore with {' '.join(f'--config {setting}' for setting in settings)}"
-        )
-        hints = ["POLICY is the source's, such as delete or compact."] * ("cleanup.policy" in keys)
-        hints += ["-1 keeps all records, so use the source's limit if you know it."] * (
-            keys != ["cleanup.policy"]
-        )
+
+        def remedy(*settings: str) -> str:
+            if topic_exists:
+                return f"first run `{self._change.config_command(*settings)}`"
+            return f"restore with {' '.join(f'--config {setting}' for setting in settings)}"
+
+        limits = [f"{key}=-1" for key in keys if key != "cleanup.policy"]
+        if "cleanup.policy" in keys:
+            option = ", and restore with --config cleanup.policy=compact" if topic_exists else ""
+            advice = (
+                f"If the source was compacted, {remedy('cleanup.policy=compact')}{option}. "
+                f"Otherwise, {remedy('cleanup.policy=delete', *limits)}."
+            )
+        else:
+            advice = f"To avoid this, {remedy(*limits)}."
+        hint = " -1 keeps all records, so use the source's limit if you know it." if limits else ""
         self._refuse(
             f"The backup lacks the topic's configs, and the cluster's default {' and '.join(keys)} could delete "
-            f"records that the source kept. {remedy}. {' '.join(hints)}"
+            f"records that the source kept. {advice}{hint}"
         )
 
     async def _plan_existing_topic(self, topic: TopicDescription) -> RestoreTarget:

@@ -142,7 +142,13 @@ def _check_compaction(
         records = counted(backup.stats.null_keys, "record")
         yield Finding(f"A compacted topic would reject {records} without a key.", "cleanup.policy=delete")
     elif backup.header.configs is None:
-        return  # The source's policy is unknown, so `guessed_configs` has made the user choose one.
+        if not is_allowed:
+            text = (
+                "The backup lacks the source's cleanup policy, and the target is compacted. If the source was too, "
+                "restore with --config cleanup.policy=compact. Otherwise, Kafka would keep only the latest record "
+                "of each key."
+            )
+            yield Finding(text, "cleanup.policy=delete")
     elif not topic_settings(backup.header.effective_configs).is_compacted:
         text = "The target is compacted, so Kafka would keep only the latest record of each key."
         yield Finding(text, "cleanup.policy=delete", is_blocking=not is_allowed)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import re
+from unittest.mock import Mock
 
 import pytest
 
@@ -16,9 +17,16 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.blocking.policy import DeniedByPolicyError
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import AdapterError, GuardError, RequestError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    GuardError,
+    NoResponseError,
+    RequestError,
+)
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.forwarded_cluster import Forwarded
 from tests.adapters.changes.scenarios import with_orders
@@ -312,11 +320,37 @@ async def test_topic_is_kept_if_its_backup_would_lack_the_configs(
     assert "users" in cluster.topics
 
 
-@pytest.mark.parametrize("code", [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.UNKNOWN_SERVER_ERROR])
-async def test_plain_backup_is_complete_without_the_configs(cluster, tmp_path, code) -> None:
+@pytest.mark.parametrize("when", ["plan", "backup"])
+async def test_refusal_names_the_failure_that_left_a_backup_without_configs(
+    cluster, operator_of, tmp_path, when
+) -> None:
     cluster.create("users")[0].append([(b"k", b"v")])
-    cluster.reject(ApiKey.DESCRIBE_CONFIGS, code)
+    executor = operator_of()
+    change = DeleteTopic("users", backup_directory=tmp_path)
+    plan = await executor.plan(change)
+    cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.UNKNOWN_SERVER_ERROR)
+    plan = await executor.plan(change) if when == "plan" else plan
+    with pytest.raises(GuardError, match="could not read the configs") as raised:
+        await executor.apply(plan, typed="users")
+    assert "needs DescribeConfigs" not in str(raised.value)
+    assert [str(path) in str(raised.value) for path in tmp_path.glob("*.gz")] == [True] * (when == "backup")
+
+
+@pytest.mark.parametrize(
+    ("error", "is_complete"),
+    [
+        (AuthorizationError(29, "DENIED", "denied"), True),
+        (DeniedByPolicyError("not sent"), True),
+        (NoResponseError("no response"), False),
+    ],
+)
+async def test_plain_backup_is_complete_without_the_configs_unless_their_read_failed(
+    cluster, tmp_path, error, is_complete
+) -> None:
+    cluster.create("users")[0].append([(b"k", b"v")])
+    cluster.intercept(ApiKey.DESCRIBE_CONFIGS, Mock(side_effect=error))
     result = await back_up_by_name(
         cluster.admin, "users", BackupOptions(tmp_path / "file", 5), lambda *_: None
     )
-    assert (result.is_complete, result.is_in_doubt, result.header.configs) == (True, False, None)
+    assert (result.is_complete, result.is_in_doubt, result.header.configs) == (is_complete, False, None)
+    assert result.trailer.records == [1]

@@ -275,7 +275,28 @@ async def test_backup_without_configs_needs_a_chosen_policy_and_retention(
     if exists:
         stage.cluster.put("copy", ((1,),))
         stage.cluster.configs |= {"copy": dict(configs)}
-    plan = await plan_restore({"configs": None, "inherited_configs": None}, configs={} if exists else configs)
+    given = {} if exists and configs != COMPACT else configs
+    plan = await plan_restore({"configs": None, "inherited_configs": None}, configs=given)
     guesses = [each.message for each in plan.refusals if "lacks the topic's configs" in each.message]
     assert [f"default {missing} could" in message for message in guesses] == [True] * bool(missing)
     assert missing or not plan.refusals
+
+
+async def test_compacted_target_does_not_stand_for_the_unknown_policy_of_the_source(
+    stage, plan_restore
+) -> None:
+    stage.cluster.fill(end=0)
+    stage.cluster.put("copy", ((1,),))
+    stage.cluster.configs |= {"copy": dict(COMPACT)}
+    (refusal,) = (await plan_restore({"configs": None, "inherited_configs": None})).refusals
+    assert "If the source was too, restore with --config cleanup.policy=compact" in refusal.message
+
+
+async def test_refusal_of_a_guessed_policy_prints_a_command_for_each_policy(stage, plan_restore) -> None:
+    stage.cluster.fill(end=0)
+    stage.cluster.put("copy", ((1,),))
+    refusal, *_ = (await plan_restore({"configs": None, "inherited_configs": None})).refusals
+    assert [command.partition("--topic copy ")[2] for command in refusal.message.split("`")[1::2]] == [
+        "cleanup.policy=compact",
+        "cleanup.policy=delete retention.ms=-1",
+    ]
