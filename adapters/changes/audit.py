@@ -13,9 +13,9 @@ import os
 import socket
 from collections.abc import Callable, Mapping
 from dataclasses import field
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 from uuid import uuid4
 
 from ktui.adapters.changes.change import ChangeSubject
@@ -29,6 +29,7 @@ from ktui.adapters.common.state_directory import (
 from ktui.frozen import frozen
 
 _FILE_MODE: Final = 0o600
+_RECENT_BYTES: Final = 4 << 20
 
 
 def default_audit_path() -> Path:
@@ -95,6 +96,30 @@ class AuditLog:
             self._append(
                 self._build_entry("refused", intent) | {"outcome": "refused by a guard", "detail": detail}
             )
+
+    def recent_parameters(
+        self, operation: str, name: str, cluster_id: str | None, within_s: float
+    ) -> list[Any]:
+        """Return the parameters of the recent changes that were sent for one resource. An unreadable log has none."""
+        quoted = json.dumps(name, ensure_ascii=False).encode(errors="backslashreplace")
+        try:
+            with self.path.open("rb") as file:
+                file.seek(max(0, file.seek(0, os.SEEK_END) - _RECENT_BYTES))
+                lines = [line for line in file if quoted in line and operation.encode() in line]
+        except OSError:
+            return []
+        since = self._now() - timedelta(seconds=within_s)
+        found = []
+        for line in lines:
+            with contextlib.suppress(ValueError, KeyError, TypeError):  # A line can be cut off at either end.
+                entry = json.loads(line)
+                about = (entry["phase"], entry["operation"], entry["subject"]["names"], entry["cluster_id"])
+                if (
+                    about == ("intent", operation, [name], cluster_id)
+                    and datetime.fromisoformat(entry["at"]) > since
+                ):
+                    found.append(entry["parameters"])
+        return found
 
     def _build_entry(self, phase: str, intent: AuditIntent) -> dict[str, object]:
         """Return the fields that every audit line has."""

@@ -125,6 +125,7 @@ class ChangeBatch(Change):
         for plan in batch.plans:
             for refusal in plan.refusals:
                 raise refusal.as_error()
+        executor = executor.for_list()
         messages: list[str] = []
         notes: list[str] = []
         for done, plan in enumerate(batch.plans):
@@ -132,18 +133,14 @@ class ChangeBatch(Change):
                 with track(
                     f"Batch of {len(batch.plans)} changes", partial(_interruption_message, batch, done)
                 ):
-                    outcome = await executor.apply(
-                        plan.operation.deferring_wait(plan), typed=plan.confirmation.expected, report=report
-                    )
+                    outcome = await executor.apply(plan, typed=plan.confirmation.expected, report=report)
             except AdapterError as error:
                 return _stopped(batch, done, (str(error),))
             if not outcome.is_done:
                 return _stopped(batch, done, (outcome.message, *outcome.notes))
             messages.append(outcome.message)
             notes += outcome.notes
-        if reverted := await self._operation.check_lasting(
-            executor.admin, [one.change for one in batch.plans]
-        ):
+        if reverted := [text for one in await executor.check_lasting() for text in (one.message, *one.notes)]:
             return ChangeOutcome(OutcomeState.INCOMPLETE, reverted[0], notes=(*reverted[1:], *notes))
         if len(messages) > _MAX_LISTED_OUTCOMES:
             messages = [f"All {len(messages)} changes were made."]

@@ -26,8 +26,12 @@ from ktui.adapters.changes.guard import (
     wrong_cluster_refusal,
 )
 from ktui.adapters.changes.harms import (
+    HARMLESS,
+    Findings,
     Harm,
     HarmCheck,
+    IfUnmeasured,
+    Unmeasured,
     found_harms,
     harm_confirmation,
     harms_to_confirm,
@@ -54,6 +58,7 @@ from ktui.adapters.changes.plan import (
     ChangePlan,
     ChangeProgress,
     ChangeStage,
+    OutcomeState,
     PlanDraft,
     TopicImpact,
 )
@@ -129,6 +134,15 @@ class ChangePaths:
     definitions: Path = field(default_factory=lambda: default_state_directory() / _DELETED_TOPICS_DIRECTORY)
 
 
+@frozen
+class _AppliedChange:
+    """A change that is done, but that another client may still revert."""
+
+    requested: ChangePlan
+    sent: ChangePlan
+    intent: AuditIntent
+
+
 class ChangeExecutor:
     """The executor that plans and applies changes to one cluster, enforcing the guards and writing the audit log.
 
@@ -172,6 +186,7 @@ class ChangeExecutor:
         self._wait_policy = patience or WaitPolicy()
         self.is_interruptible = self.obeys_lock = True
         self._can_read_zookeeper = can_read_zookeeper
+        self._unchecked: list[_AppliedChange] | None = None
 
     async def plan(self, change: Change) -> ChangePlan:
         """Build the plan for a change without applying it.
@@ -245,6 +260,7 @@ class ChangeExecutor:
             self._principal,
             self.state_directory,
             self._can_read_zookeeper,
+            audit=self._audit,
         )
 
     async def _draft_and_check_zookeeper(
@@ -400,6 +416,31 @@ class ChangeExecutor:
             observer.finished(plan, outcome)
         return outcome
 
+    def for_list(self) -> ChangeExecutor:
+        """Return an executor for several changes of one operation, which wait only once, in `check_lasting`."""
+        executor = copy.copy(self)
+        executor._unchecked = []  # noqa: SLF001 (the copy is of this class)
+        return executor
+
+    async def check_lasting(self) -> list[ChangeOutcome]:
+        """Return the new outcome of each change of the list that another client has reverted, and audit it."""
+        if not (applied := self._unchecked):
+            return []
+        self._unchecked = []
+        with self._working():
+            messages = await applied[0].sent.operation.check_lasting(
+                self.admin, [one.sent for one in applied]
+            )
+        outcomes = []
+        for one, message in zip(applied, messages, strict=True):
+            if message is not None:
+                state = OutcomeState.INCOMPLETE
+                note = await asyncio.to_thread(self._audit.write_result, one.intent, state.value, message)
+                outcomes.append(ChangeOutcome(state, message, notes=() if note is None else (note,)))
+                if observer := OBSERVER.get():
+                    observer.finished(one.requested, outcomes[-1])
+        return outcomes
+
     async def revert(self, applied: ChangePlan, change: Change) -> ChangeOutcome:
         """Plan and apply the change that ends a temporary change. Raises the same errors as `plan` and `apply`.
 
@@ -441,14 +482,16 @@ class ChangeExecutor:
     async def _apply(self, plan: ChangePlan, typed: str | None, stages: _StageTracker) -> ChangeOutcome:
         """Check the guards, save topic definitions, log the intent and send the change."""
         stages.update(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
+        requested = plan
         if plan.is_reviewed and not plan.refusals and plan.confirmation.rejection_reason(typed) is None:
             with optional_reads_timeout(self._target.timeout_s):
                 plan = await plan.operation.refreshed(self.admin, plan)
         intent = self._planned_intent(plan)
         saved_to: tuple[Path, ...] = ()
         try:
-            await self._enforce_guards(plan, typed)
+            measured = await self._enforce_guards(plan, typed)
             intent = replace(intent, harms=plan.harms)
+            plan = _with_unmeasured(plan, measured)
             saved_to = await asyncio.to_thread(self._save_definitions, plan)
             if saved_to:
                 saved = {"saved_to": [str(path) for path in saved_to]}
@@ -471,6 +514,8 @@ class ChangeExecutor:
             if stages.stage is ChangeStage.CHECKING:
                 _delete_definitions(saved_to)
             raise
+        if self._unchecked is not None and outcome.is_done:
+            self._unchecked.append(_AppliedChange(requested, plan, intent))
         if self._follower is not None:
             plan.operation.on_accepted(self._follower, plan.change)
         for deleted in plan.definitions if outcome.is_done else ():
@@ -492,23 +537,25 @@ class ChangeExecutor:
             return contextlib.nullcontext()
         return plan.operation.while_sending(self._follower, plan, plan.change)
 
-    async def _enforce_guards(self, plan: ChangePlan, typed: str | None) -> None:
+    async def _enforce_guards(self, plan: ChangePlan, typed: str | None) -> Findings:
         """Raise if a guard, a missing permission, the confirmation or the final recheck forbids the change.
 
-        The cluster's identity is read again, because it may have changed since planning.
+        The cluster's identity is read again, because it may have changed since planning. Returns what the harm
+        checks find now, if they were repeated.
         """
         is_fresh = not plan.is_reviewed and time.monotonic() - plan.planned_at_s < _FRESH_PLAN_S
         rechecks_harms = bool(plan.harm_checks) and not is_fresh
         if rechecks_harms or not plan.operation.overlaps_checks:
             await self._check_guards(plan, typed)
             # Measuring can take seconds, which would outdate the preconditions.
-            measured = await self._measure_harms(plan.harm_checks) if rechecks_harms else ()
+            measured = await self._measure_harms(plan.harm_checks) if rechecks_harms else HARMLESS
             await self._recheck(plan)
             self._check_harms(plan, measured)
-            return
+            return measured
         with in_background(self._recheck(plan)) as recheck:
             await self._check_guards(plan, typed)  # Its refusal takes precedence.
             await recheck
+        return HARMLESS
 
     async def _check_guards(self, plan: ChangePlan, typed: str | None) -> None:
         operation = plan.operation
@@ -522,15 +569,16 @@ class ChangeExecutor:
         confirmation = _required_confirmation(operation, plan.change, plan.harms)
         check_confirmation(operation.subject(plan.change), operation.done, confirmation, typed)
 
-    async def _measure_harms(self, checks: Iterable[HarmCheck]) -> Sequence[Harm]:
+    async def _measure_harms(self, checks: Iterable[HarmCheck]) -> Findings:
         with optional_reads_timeout(self._target.timeout_s):
             results = await gather_in_batches(
                 (check.measure(self.admin) for check in checks), TOPICS_PER_BATCH
             )
-        return harms_to_confirm(finding for findings in results for finding in findings)
+        return tuple(finding for findings in results for finding in findings)
 
-    def _check_harms(self, plan: ChangePlan, measured: Sequence[Harm]) -> None:
+    def _check_harms(self, plan: ChangePlan, findings: Findings) -> None:
         """Raise `GuardError` if a harm reaches a protected topic, or is not among those that were confirmed."""
+        measured = harms_to_confirm(findings)
         for refusal in self._guard_for(plan.cluster_id).harm_refusals(measured):
             raise refusal.as_error()
         for harm in unconfirmed_harms(measured, plan.harms):
@@ -592,7 +640,14 @@ class ChangeExecutor:
         quota = QuotaWait(limit_s, recheck, stages.update)
         late = LateHarms(self._audit, intent, partial(_required_confirmation, operation, plan.change))
         context = ApplyContext(
-            self.admin, self._wait_policy, self._target.timeout_s, stages.update, quota, late, recheck
+            self.admin,
+            self._wait_policy,
+            self._target.timeout_s,
+            stages.update,
+            quota,
+            late,
+            recheck,
+            defers_wait=self._unchecked is not None,
         )
         result = "unknown"
         detail = "ktui exited before the outcome was known"
@@ -686,6 +741,12 @@ def _stating_outcome(plan: ChangePlan) -> Iterator[None]:
 
 def _required_confirmation(operation: Operation[Any], change: Change, harms: Sequence[Harm]) -> Confirmation:
     return harm_confirmation(operation.confirmation(change), operation.harm_name(change), harms)
+
+
+def _with_unmeasured(plan: ChangePlan, measured: Findings) -> ChangePlan:
+    """Add the harms that the last check let pass unmeasured, so that the operation can look for them afterwards."""
+    passed = tuple(one for one in measured if isinstance(one, Unmeasured) and one.action is IfUnmeasured.WARN)
+    return replace(plan, harm_checks=(*plan.harm_checks, HarmCheck.settled(passed))) if passed else plan
 
 
 def _guarded_change(

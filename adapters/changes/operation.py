@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, ClassVar, Protocol, cast
 
 from ktui.adapters.changes.admin import ClusterInfo
+from ktui.adapters.changes.audit import AuditLog
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
@@ -64,6 +65,7 @@ class PlanContext:
     state_directory: Path = field(default_factory=default_state_directory)
     """The directory that holds the audit log and other saved state of changes."""
     can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
+    audit: AuditLog | None = field(default=None, kw_only=True)
 
 
 @frozen
@@ -79,6 +81,8 @@ class ApplyContext:
     late_harms: LateHarms | None = None
     recheck_topics: Callable[..., Awaitable[None]] | None = None
     """Repeats the guards, harms and preconditions of the topics that it is given. Raises AdapterError."""
+    defers_wait: bool = field(default=False, kw_only=True)
+    """Whether the executor calls `Operation.check_lasting` later, for a whole list of changes."""
 
     def report_sent(self, plan: ChangePlan, if_interrupted: Callable[[], str] | None = None) -> None:
         """Report that the request is being sent to the plan's receiver."""
@@ -339,16 +343,12 @@ class Operation[C: Change](ABC):
         refusals = (*(one for _, some in found for one in some), *draft.refusals)
         return replace(draft, warnings=warnings, refusals=refusals, preconditions=facts, is_checked=True)
 
-    async def check_lasting(self, admin: BrokerAdmin, changes: Sequence[C]) -> Sequence[str]:
-        """Wait if another client could revert these applied changes, and return a message for each that it has.
+    async def check_lasting(self, admin: BrokerAdmin, plans: Sequence[ChangePlan]) -> Sequence[str | None]:
+        """Wait if another client could revert these applied plans, and return for each a message if one has.
 
-        `apply` does this too, unless its change comes from `deferring_wait`. A list of changes thus waits once.
+        `apply` does this too, unless its context `defers_wait`.
         """
-        return ()
-
-    def deferring_wait(self, plan: ChangePlan) -> ChangePlan:
-        """Return the plan for a caller that calls `check_lasting` itself."""
-        return plan
+        return [None] * len(plans)
 
     def changes_nothing(self, change: C) -> bool:
         """Return whether the plan found the requested state. The change is still sent, as that read may be stale."""

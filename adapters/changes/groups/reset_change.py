@@ -81,8 +81,8 @@ class ResetOffsets(OffsetsChange):
     """The IDs of the topics whose offsets were planned. A commit names only the topic."""
     offline: tuple[TopicPartition, ...] = ()
     """The selected partitions that have no leader, and so keep their offsets."""
-    rereads: bool = field(default=False, compare=False)
-    """Whether the plan could not look for a consumer without membership, so that the result must be read again."""
+    is_marked: bool = field(default=False, compare=False)
+    """Whether the commit's metadata says that it is a reset."""
 
     @property
     def time_text(self) -> str:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import math
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.changes.groups.coordinators import CurrentGroup, format_group_partition, require_group
@@ -21,17 +22,21 @@ from ktui.adapters.changes.harms import (
     Unmeasured,
 )
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.concurrency import gather_in_batches
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted, first_few
-from ktui.adapters.groups.history.recent import commit_rhythm
+from ktui.adapters.groups.history.recent import RECENT_MS, KnownResets, commit_rhythm, may_complete_rhythm
+from ktui.adapters.groups.model import GroupType
 
 _MAX_NAMED_PARTITIONS: Final = 5
 _REREAD_AFTER_S: Final = 2.0
 _CONCURRENT_REREADS: Final = 10
 _QUIET_S: Final = 30.0
 """The time for which a group without recent commits is not read again. A command may plan many groups first."""
+
+type ReadResets = Callable[[], Awaitable[KnownResets]]
 
 
 def past_end_check(change: ResetOffsets, unread: Mapping[TopicPartition, range]) -> HarmCheck:
@@ -55,20 +60,25 @@ def past_end_check(change: ResetOffsets, unread: Mapping[TopicPartition, range])
     return HarmCheck.settled(harms)
 
 
-def consumer_check(change: ResetOffsets, group: CurrentGroup, committers: Committers) -> HarmCheck:
+async def consumer_check(
+    change: ResetOffsets, group: CurrentGroup, committers: Committers, read_resets: ReadResets
+) -> HarmCheck:
     """Return the check for a consumer without membership that still commits the partitions of the reset."""
     keys = [(move.topic, move.index) for move in change.moves]
     read_at_s = time.monotonic()
 
-    def find(seen: Committers) -> Findings:
+    async def find(seen: Committers) -> Findings:
         if seen.unread is not None and keys:
-            text = (
-                f"It is unknown whether a consumer without membership, such as Flink, uses {change.group}. ktui "
-                f"checks {_REREAD_AFTER_S:g} seconds after the reset that the offsets were not overwritten."
-            )
+            text = f"It is unknown whether a consumer without membership, such as Flink, uses {change.group}."
+            if not change.offline:  # A partial reset is reported as incomplete anyway.
+                text += (
+                    f" ktui checks {_REREAD_AFTER_S:g} seconds after the reset that it was not overwritten."
+                )
             possible = Harm(HarmKind.CONFLICT_WITH_CONSUMER, text, change.group)
             return (Unmeasured(possible, seen.unread, IfUnmeasured.WARN),)
-        if seen.log is None or not seen.about_consumer or (rhythm := commit_rhythm(seen.log, keys)) is None:
+        if seen.log is None or not seen.about_consumer:
+            return HARMLESS
+        if (rhythm := commit_rhythm(seen.log, keys, await read_resets())) is None:
             return HARMLESS
         text = (
             f"{change.group} has no members, but commits about every {max(1, round(rhythm.interval_s)):,}s, and last "
@@ -80,18 +90,47 @@ def consumer_check(change: ResetOffsets, group: CurrentGroup, committers: Commit
     async def measure(admin: BrokerAdmin) -> Findings:
         if not keys or (not committers.about_consumer and time.monotonic() - read_at_s < _QUIET_S):
             return HARMLESS
-        return find(await read_committers(admin, group, {topic for topic, _ in keys}))
+        return await find(await read_committers(admin, group, {topic for topic, _ in keys}))
 
-    return HarmCheck(find(committers), measure)
+    return HarmCheck(await find(committers), measure)
 
 
-async def find_overwritten(admin: BrokerAdmin, changes: Sequence[ResetOffsets]) -> list[str]:
-    """Wait for a consumer's next commit, and return a message for each reset that has not lasted, or may not have."""
+async def needs_marker(
+    change: ResetOffsets, group: CurrentGroup, committers: Committers, read_resets: ReadResets
+) -> bool:
+    """Return whether the commit must be marked, so that later resets without this audit log see no consumer in it.
+
+    Members may decode the metadata, and crash on the marker. A group that has never had any may still be prepared
+    for a new application, so only a series of resets from new state directories is marked.
+    """
+    has_had_members = group.listed.type is not GroupType.CLASSIC or bool(group.listed.protocol)
+    if has_had_members or committers.log is None or not committers.about_consumer:
+        return False
+    keys = [(move.topic, move.index) for move in change.moves]
+    return may_complete_rhythm(committers.log, keys, await read_resets())
+
+
+async def read_own_resets(context: PlanContext, operation: str, group: str) -> KnownResets:
+    """Return the offsets of this user's recent resets. In Kafka's log, a loop of resets looks like a consumer."""
+    offsets: dict[TopicPartition, list[int]] = {}
+    if context.audit is None:
+        return offsets
+    recent = await asyncio.to_thread(
+        context.audit.recent_parameters, operation, group, context.identity.cluster_id, RECENT_MS / 1000
+    )
+    for parameters in recent:
+        with contextlib.suppress(KeyError, TypeError):
+            for move in parameters["moves"]:
+                offsets.setdefault((move["topic"], move["index"]), []).append(move["after"])
+    return offsets
+
+
+async def find_overwritten(admin: BrokerAdmin, changes: Sequence[ResetOffsets]) -> Sequence[str | None]:
+    """Wait for a consumer's next commit, and return for each reset why it has not lasted, or may not have."""
     if not changes:
         return []
     await asyncio.sleep(_REREAD_AFTER_S)
-    messages = await gather_in_batches((_reread(admin, change) for change in changes), _CONCURRENT_REREADS)
-    return [message for message in messages if message is not None]
+    return await gather_in_batches((_reread(admin, change) for change in changes), _CONCURRENT_REREADS)
 
 
 async def _reread(admin: BrokerAdmin, change: ResetOffsets) -> str | None:

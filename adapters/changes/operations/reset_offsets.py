@@ -35,8 +35,15 @@ from ktui.adapters.changes.groups.reset_change import (
     ResetTarget,
     reset_from_file,
 )
-from ktui.adapters.changes.groups.reset_harms import consumer_check, find_overwritten, past_end_check
+from ktui.adapters.changes.groups.reset_harms import (
+    consumer_check,
+    find_overwritten,
+    needs_marker,
+    past_end_check,
+    read_own_resets,
+)
 from ktui.adapters.changes.groups.streams_state import streams_state_warnings
+from ktui.adapters.changes.harms import unmeasured_warnings
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.offsets_at_time import require_offsets_at_time
@@ -62,7 +69,7 @@ from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import STATUS
 from ktui.adapters.dlq.masks import DeadLetterMasks
-from ktui.adapters.groups.requests.commit_offsets import commit_offsets
+from ktui.adapters.groups.requests.commit_offsets import RESET_MARKER, commit_offsets
 from ktui.adapters.groups.requests.share_offsets import alter_share_offsets
 from ktui.adapters.parsing.fields import Values, ZonedTimestamp
 from ktui.adapters.parsing.timestamps import future_time_warning, iso_utc
@@ -171,8 +178,10 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             for key in offline
             if change.aim is not ResetTarget.SHIFT or key in known or key in state.offsets
         ]
-        change = replace(change, offline=tuple(offline), rereads=committers.unread is not None)
-        consumer = consumer_check(change, state, committers)
+        read_resets = partial(read_own_resets, context, self.name, change.group)
+        is_marked = await needs_marker(change, state, committers, read_resets)
+        change = replace(change, offline=tuple(offline), is_marked=is_marked)
+        consumer = await consumer_check(change, state, committers, read_resets)
         about_clients = (*(committers.about_mirror if consumer.found else committers.warnings), *about_state)
         positions = {(move.topic, move.index): move.after for move in change.moves[:_MAX_PLAN_LINES]}
         describe = partial(
@@ -205,18 +214,21 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             return evidence
         if change.offline:
             return _without_offline(evidence, change)
-        if evidence.is_complete and (overwritten := await self.check_lasting(context.admin, [change])):
-            return replace(evidence, done=overwritten[0], is_complete=False)
+        if evidence.is_complete and not context.defers_wait:
+            (overwritten,) = await self.check_lasting(context.admin, [plan])
+            if overwritten is not None:
+                return replace(evidence, done=overwritten, is_complete=False)
         return evidence
 
-    async def check_lasting(self, admin: BrokerAdmin, changes: Sequence[ResetOffsets]) -> Sequence[str]:
-        return await find_overwritten(
-            admin, [change for change in changes if change.rereads and change.moves]
-        )
-
-    def deferring_wait(self, plan: ChangePlan) -> ChangePlan:
-        assert isinstance(plan.change, ResetOffsets)
-        return replace(plan, change=replace(plan.change, rereads=False))
+    async def check_lasting(self, admin: BrokerAdmin, plans: Sequence[ChangePlan]) -> Sequence[str | None]:
+        """Read the offsets again of the groups whose recent commits were unreadable."""
+        unmeasured = {
+            position: plan.change
+            for position, plan in enumerate(plans)
+            if isinstance(plan.change, ResetOffsets) and unmeasured_warnings(plan.harm_checks)
+        }
+        found = dict(zip(unmeasured, await find_overwritten(admin, [*unmeasured.values()]), strict=True))
+        return [found.get(position) for position in range(len(plans))]
 
     async def refreshed(self, admin: BrokerAdmin, plan: ChangePlan) -> ChangePlan:
         """Follow the log start offsets in a reset to earliest, because retention keeps moving them."""
@@ -271,8 +283,10 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return {**change.stays, **_new_offsets(change)}
 
     async def send(self, link: Link, change: ResetOffsets) -> Mapping[TopicPartition, ChangeResult]:
-        send = alter_share_offsets if change.is_share_group else commit_offsets
-        return await send(link, change.group, _new_offsets(change))
+        if change.is_share_group:
+            return await alter_share_offsets(link, change.group, _new_offsets(change))
+        metadata = RESET_MARKER if change.is_marked else ""
+        return await commit_offsets(link, change.group, _new_offsets(change), metadata)
 
     async def has_taken_effect(self, admin: BrokerAdmin, change: ResetOffsets) -> bool:
         """Return whether the group's committed offsets match the planned ones."""

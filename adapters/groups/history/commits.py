@@ -47,7 +47,7 @@ class Commits(Sequence[Commit]):
         """The commit times, made non-decreasing to allow a binary search."""
         self._offsets = offsets
         self.reset_times = reset_times
-        """The times of the commits that are offset resets by ktui."""
+        """The times of the commits that have ktui's reset marker."""
 
     def __len__(self) -> int:
         return len(self.times)
@@ -125,7 +125,7 @@ def decode_commit_key(key: bytes) -> TopicPartition:
 
 
 def read_commit(key: bytes, value: bytes) -> tuple[int, int, bool]:
-    """Return a commit record's offset and timestamp, and whether ktui wrote it. Raises ProtocolError."""
+    """Return a commit record's offset and timestamp, and whether it is marked as a reset. Raises ProtocolError."""
     version = int.from_bytes(value[:2], "big")
     if version <= _LAST_PLAIN:
         head = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
 from itertools import pairwise
 from typing import Final, NamedTuple
 
@@ -23,6 +24,9 @@ _JITTER: Final = 1.5
 _SLACK_MS: Final = 1_000
 _MIN_SPAN_MS: Final = 2_000
 """A shorter burst of commits shows no rhythm."""
+
+type KnownResets = Mapping[TopicPartition, Iterable[int]]
+"""The offsets that are known to come from resets, each of which explains one commit."""
 
 
 class CommitRhythm(NamedTuple):
@@ -50,18 +54,36 @@ def recent_commit_age(log: GroupLog, topics: Collection[str]) -> float | None:
     return max(0, log.read_at - at_ms) / 1000 if at_ms > since_ms else None
 
 
-def commit_rhythm(log: GroupLog, partitions: Iterable[TopicPartition]) -> CommitRhythm | None:
+def commit_rhythm(
+    log: GroupLog, partitions: Iterable[TopicPartition], resets: KnownResets
+) -> CommitRhythm | None:
     """Return the rhythm of a consumer that commits one of the partitions regularly and is not overdue."""
-    since_ms = _window_start(log)
-    for commits in (log.commits[key] for key in partitions if key in log.commits):
-        times = [
-            one.at_ms
-            for one in commits
-            if one.at_ms > since_ms and one.offset is not None and one.at_ms not in commits.reset_times
-        ]
-        if (rhythm := _rhythm(times, log.read_at)) is not None:
+    for key in partitions:
+        if (rhythm := _rhythm(_unexplained_times(log, key, resets), log.read_at)) is not None:
             return rhythm
     return None
+
+
+def may_complete_rhythm(log: GroupLog, partitions: Iterable[TopicPartition], resets: KnownResets) -> bool:
+    """Return whether one more commit can make one of the partitions look like a consumer's."""
+    return any(len(_unexplained_times(log, key, resets)) + 1 >= _MIN_COMMITS for key in partitions)
+
+
+def _unexplained_times(log: GroupLog, key: TopicPartition, resets: KnownResets) -> list[int]:
+    """Return the times of a partition's recent commits, apart from the known resets and the marked ones."""
+    if (commits := log.commits.get(key)) is None:
+        return []
+    since_ms = _window_start(log)
+    unmatched = Counter(resets.get(key, ()))
+    times = []
+    for commit in commits:
+        if commit.at_ms <= since_ms or commit.offset is None:
+            continue
+        if unmatched[commit.offset]:
+            unmatched[commit.offset] -= 1
+        elif commit.at_ms not in commits.reset_times:
+            times.append(commit.at_ms)
+    return times
 
 
 def _rhythm(times: list[int], now_ms: int) -> CommitRhythm | None:

@@ -11,7 +11,10 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 
 RESET_MARKER: Final = "ktui"
-"""The metadata that tells a reset from a consumer's commit. It must be valid base64, which Kafka Streams decodes."""
+"""The metadata that tells a reset from a consumer's commit. It must be valid base64, which Kafka Streams decodes.
+
+Confluent Parallel Consumer cannot start from a commit with foreign metadata, so few resets have the marker.
+"""
 _MIN_VERSION: Final = 5
 """Earlier versions require a retention time with each commit."""
 _LAST_BY_NAME: Final = 9
@@ -21,12 +24,12 @@ _NO_MEMBER: Final = ""
 
 
 async def commit_offsets(
-    link: Link, group: str, offsets: Mapping[TopicPartition, int]
+    link: Link, group: str, offsets: Mapping[TopicPartition, int], metadata: str
 ) -> dict[TopicPartition, ChangeResult]:
     """Commit offsets for an empty group and return the result for each partition. Partition errors are not raised."""
     by_topic: dict[str, list[Mapping[str, object]]] = {}
     for (topic, index), offset in offsets.items():
-        row = {"partition_index": index, "committed_offset": offset, "committed_metadata": RESET_MARKER}
+        row = {"partition_index": index, "committed_offset": offset, "committed_metadata": metadata}
         by_topic.setdefault(topic, []).append(row)
     request = {
         "group_id": group,

@@ -33,6 +33,7 @@ from ktui.tui.cli.changes.change_command import CONFIRMED, is_given, parse_field
 from ktui.tui.cli.changes.run_change import (
     execute_change,
     print_harms,
+    report_outcome,
     show_plan,
 )
 from ktui.tui.cli.changes.several import confirm_harms
@@ -131,23 +132,17 @@ async def _apply_plans(
     any request is sent.
     """
     codes = []
-    applied = []
+    executor = executor.for_list() if len(plans) > 1 else executor
     remaining = list(plans)
     try:
         while remaining:
             plan = remaining.pop(0)
             typed = plan.confirmation.expected
-            is_deferred = len(plans) > 1 and not executor.is_dry_run
-            sent = plan.operation.deferring_wait(plan) if is_deferred else plan
-            codes.append(await execute_change(executor, sent, confirmed=typed, print_result=print_result))
-            if is_deferred and codes[-1] == ExitCode.DONE:
-                applied.append(plan.change)
+            codes.append(await execute_change(executor, plan, confirmed=typed, print_result=print_result))
     finally:
         if remaining:
             print_error(f"not changed: {safe(', '.join(plan.name for plan in remaining))}")
-    for message in await plans[0].operation.check_lasting(executor.admin, applied):
-        print_error(safe(message))
-        codes.append(ExitCode.UNKNOWN)
+    codes += map(report_outcome, await executor.check_lasting())
     return max(codes)
 
 

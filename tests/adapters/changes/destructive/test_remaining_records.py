@@ -483,7 +483,7 @@ RESET_OFFSETS: Final = {
     "write after the plan": Row(
         RESET, {after_plan: faults.produce()}, DONE, {"orders": GROWN}, offsets=AT_END
     ),
-    "offline partition": Row(RESET, {at_start: faults.take_offline}, DONE, offsets={("orders", 1): 9}),
+    "offline partition": Row(RESET, {at_start: faults.take_offline}, INCOMPLETE, offsets={("orders", 1): 9}),
     "unreachable leader": Row(RESET, {at_start: faults.disconnect(1)}, AdvertisedAddressError),
     "stale leader and coordinator": Row(
         RESET,

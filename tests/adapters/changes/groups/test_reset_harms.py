@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import json
 import time
 from array import array
 from contextlib import asynccontextmanager
@@ -25,6 +26,8 @@ from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.model import Generation, GroupLog
+from ktui.adapters.groups.requests.commit_offsets import RESET_MARKER
+from ktui.tui.cli.change_report import current_report, reporting_changes
 from ktui.tui.cli.changes import run_change, several
 from ktui.tui.cli.groups import changing
 from tests.adapters.changes.groups.sample_commits import NOW, log_commits
@@ -115,17 +118,58 @@ async def test_reset_is_a_harm_only_while_regular_commits_continue(
     assert [harm.kind for harm in harms] == [HarmKind.CONFLICT_WITH_CONSUMER] * is_harm
 
 
+async def test_loop_of_own_resets_is_not_taken_for_a_consumer(executor, committed, paths):
+    for _ in range(3):
+        await executor.apply(await executor.plan(ResetOffsets("job", ResetTarget.SHIFT, 1)), typed="yes")
+    with paths.audit.open("a") as file:
+        file.write('{"operation":"reset-offsets","pha')
+    committed((11, 6, 1), (41, 42, 43))
+    assert not (await executor.plan(EARLIEST)).harms
+    committed((26, 21, 16, 11, 6, 1), (41, 42, 43, 43, 43, 43))
+    assert (await executor.plan(EARLIEST)).harms
+
+
+def sent_metadata(cluster: SimulatedCluster) -> list[str]:
+    commits = (request for api, request in cluster.requests if api is ApiKey.OFFSET_COMMIT)
+    return [request.topics[0].partitions[0].committed_metadata for request in commits]
+
+
 @pytest.mark.parametrize("is_reset", [True, False])
 async def test_loop_of_resets_from_any_machine_is_not_taken_for_a_consumer(cluster, executor, is_reset):
-    await executor.apply(await executor.plan(ResetOffsets("job", ResetTarget.SHIFT, 1)), typed="yes")
-    (request,) = (request for api, request in cluster.requests if api is ApiKey.OFFSET_COMMIT)
-    marker = request.topics[0].partitions[0].committed_metadata
-    assert base64.b64decode(marker, validate=True)  # Kafka Streams decodes it.
-    log_commits(cluster, "job", ORDERS, (11, 6, 1), marker if is_reset else "")
+    assert base64.b64decode(RESET_MARKER, validate=True)  # Kafka Streams decodes it.
+    log_commits(cluster, "job", ORDERS, (11, 6, 1), RESET_MARKER if is_reset else "")
     assert bool((await executor.plan(EARLIEST)).harms) is not is_reset
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("group", "has_had_members", "ages_s", "metadata"),
+    [
+        ("job", False, (6, 1), RESET_MARKER),
+        ("job", True, (6, 1), ""),
+        ("job", False, (1,), ""),
+        ("job", False, (2_000, 1_000), ""),
+        ("new", False, (), ""),
+    ],
+)
+async def test_reset_is_marked_only_in_a_series_on_a_group_that_has_never_had_members(
+    cluster, executor, group, has_had_members, ages_s, metadata
+):
+    """Confluent Parallel Consumer, which is a member, crashes on the marker."""
+    cluster.never_joined = set() if has_had_members else {group}
+    log_commits(cluster, "job", ORDERS, ages_s)
+    change = ResetOffsets(group, ResetTarget.EARLIEST, only=(("orders", None),))
+    await executor.apply(await executor.plan(change), typed="yes")
+    assert sent_metadata(cluster) == [metadata]
+
+
+async def test_resets_that_the_audit_log_explains_are_never_marked(cluster, executor, committed):
+    cluster.never_joined = {"job"}
+    for count in range(4):
+        committed(range(count, 0, -1), range(41, 41 + count))
+        await executor.apply(await executor.plan(ResetOffsets("job", ResetTarget.SHIFT, 1)), typed="yes")
+    assert sent_metadata(cluster) == [""] * 4
+
+
 async def test_commits_that_become_regular_during_the_review_stop_the_reset(executor, committed):
     committed((1,))
     plan = await executor.plan(EARLIEST)
@@ -182,12 +226,41 @@ async def test_new_commit_fails_the_reset_unless_a_member_has_made_it(cluster, e
     assert (await executor.apply(await executor.plan(EARLIEST), typed="yes")).is_done is is_member
 
 
-async def test_batch_in_the_console_waits_once_and_names_the_overwritten_group(cluster, executor, waits):
+async def test_offsets_are_read_again_if_the_commits_become_unreadable_during_the_review(
+    cluster, executor, waits, monkeypatch
+):
+    monkeypatch.setattr(reset_harms, "_QUIET_S", 0)
+    cluster.hidden.clear()
+    plan = await executor.plan(EARLIEST)
+    cluster.hidden.add(OFFSETS_TOPIC)
+    waits.side_effect = lambda seconds: cluster.groups["job"].update({ORDERS: 41})
+    assert (await executor.apply(as_reviewed(plan), typed="yes")).state is OutcomeState.INCOMPLETE
+
+
+async def test_partial_reset_promises_no_later_check(cluster, executor, waits):
+    cluster.put("orders", ((1,), (2,)), leaderless=(1,))
+    cluster.groups["job"]["orders", 1] = 20
+    warnings = " ".join((await executor.plan(EARLIEST)).warnings)
+    assert "needs Read on topic __consumer_offsets" in warnings
+    assert "ktui checks" not in warnings
+
+
+async def test_batch_in_the_console_waits_once_and_names_the_overwritten_group(
+    cluster, executor, waits, paths
+):
     waits.side_effect = lambda seconds: cluster.groups["job"].update({ORDERS: 41})
     batch = ChangeBatch(tuple(ResetOffsets(group, ResetTarget.EARLIEST) for group in ("job", "other")))
     outcome = await batch.apply(executor, await batch.plan(executor))
     assert (outcome.state, waits.await_count) == (OutcomeState.INCOMPLETE, 1)
     assert outcome.message.startswith("The reset of job was overwritten")
+    assert audited_outcomes(paths) == {"job": "incomplete", "other": "done"}
+
+
+def audited_outcomes(paths) -> dict[str, str]:
+    """Return the last result of each change, by the group that its intent names."""
+    lines = [json.loads(line) for line in paths.audit.read_text().splitlines()]
+    groups = {one["change"]: one["subject"]["names"][0] for one in lines if one["phase"] == "intent"}
+    return {groups[one["change"]]: one["outcome"] for one in lines if one["phase"] == "result"}
 
 
 @pytest.mark.parametrize(("offset", "code"), [(100, 0), (41, 4)])
@@ -195,6 +268,20 @@ async def test_command_waits_once_for_all_groups(cluster, reset_all, waits, offs
     waits.side_effect = lambda seconds: cluster.groups["job"].update({ORDERS: offset})
     assert await reset_all("job", "other") == code
     assert waits.await_count == 1
+
+
+@pytest.mark.parametrize(("offset", "state"), [(100, "done"), (41, "incomplete")])
+async def test_json_and_the_audit_log_have_one_final_outcome_for_each_group(
+    cluster, reset_all, waits, paths, capsys, offset, state
+):
+    waits.side_effect = lambda seconds: cluster.groups["job"].update({ORDERS: offset})
+    with reporting_changes():
+        current_report().use_json()
+        await reset_all("job", "other")
+        current_report().end(None)
+    outcomes = [one["outcome"] for one in json.loads(capsys.readouterr().out)["changes"]]
+    assert [one and one["state"] for one in outcomes] == ["done", state, "done"]
+    assert audited_outcomes(paths) == {"done": "done", "job": state, "other": "done"}
 
 
 @pytest.fixture

@@ -25,6 +25,8 @@ class Groups(Acls):
         self.members: dict[str, list[Values]] = {}
         self.group_types: dict[str, str] = {}
         """The type of each group that is not classic."""
+        self.never_joined: set[str] = set()
+        """The groups that have never had members, and so have no protocol type."""
         self.coordinator = 3
         """The coordinator of all groups. The last live broker takes over while it is not listed."""
         self.owners: dict[int, int] | None = None
@@ -70,7 +72,7 @@ class Groups(Acls):
             "group_id": name,
             "group_type": self.group_types.get(name, "classic"),
             "group_state": "Stable" if members else "Empty",
-            "protocol_type": "consumer",
+            "protocol_type": "" if name in self.never_joined else "consumer",
             "protocol_data": "range" if members else "",
             "members": members,
             "authorized_operations": self._authorized(ResourceKind.GROUP, name),
