@@ -12,7 +12,7 @@ from ktui.tui.dialogs.host import DialogFactory, DialogHost, show_change
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormScreen, Values
 
-_RETRY_HINT: Final = "Press esc to return to the form, then ctrl+s to try again."
+RETRY_HINT: Final = "Press esc to return to the form, then ctrl+s to try again."
 
 
 async def run_form_flow(
@@ -36,7 +36,7 @@ async def run_form_flow(
         except AdapterError as error:
             refusal = safe(str(error))
         else:
-            if await show_change(app, change, title, action, _RETRY_HINT, make_dialog):
+            if await show_change(app, change, title, action, RETRY_HINT, make_dialog):
                 return
         earlier = form
         form = make_form()

@@ -8,7 +8,6 @@ from typing import Final
 from ktui.adapters.changes.config_units import Meant
 from ktui.adapters.changes.topic_spec import CreateTopic, parse_assignment_field, parse_configs
 from ktui.adapters.cluster.fenced import fenced_brokers
-from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topic_names import topic_collision_error
 from ktui.adapters.common.errors import ConfigError
@@ -87,16 +86,9 @@ def cluster_field_errors(snapshot: ClusterSnapshot, topic: CreateTopic) -> Itera
     if not snapshot.brokers_loaded:
         return
     factor = topic.replication_factor or 0
-    min_isr = topic.configs.get(MIN_ISR, "")
     up = sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
     if factor > up + len(fenced_brokers(snapshot)):
         yield "replication_factor", f"only {up} {'broker is' if up == 1 else 'brokers are'} up"
-    if (
-        min_isr.isdecimal()
-        and 0 < factor < int(min_isr)
-        and any_strict_min_isr(broker.version for broker in snapshot.brokers)
-    ):
-        yield "min_isr", f"exceeds the replication factor ({factor}): acks=all writes would always fail"
     if unknown := [
         broker for row in topic.assignment or () for broker in row if snapshot.broker(broker) is None
     ]:

@@ -225,11 +225,48 @@ async def test_form_creates_no_topic_until_a_doubtful_number_has_a_unit(
         configs = ui.app.screen.query_one(LinesInput)
         configs.text = "segment.ms=7"
         await ui.press("ctrl+s")
-        await ui.until(lambda: "Nothing was created." in ui.text)
+        await ui.until(lambda: "To accept the harm" in ui.text)
+        await ui.press("escape")
+        await ui.until(lambda: "Create a topic like" in ui.text)
         assert not kafka.changes
+        configs = ui.app.screen.query_one(LinesInput)
+        assert configs.text == "segment.ms=7"
         configs.text = "segment.ms=7ms"
         await ui.press("ctrl+s")
+        await ui.until(lambda: "fresh" in kafka.topics)
+
+
+async def test_topic_with_a_harm_is_created_once_its_name_is_typed(
+    cluster: Any, kafka: SimulatedCluster
+) -> None:
+    async with topics(cluster) as ui:
+        await opened(ui, "G", "N")
+        await ui.type("fresh")
+        ui.app.screen.query_one(LinesInput).text = "segment.ms=7"
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "To accept the harm" in ui.text)
+        assert "Harm: Each partition of fresh" in ui.text
+        await ui.press("enter")
+        assert not kafka.changes
+        await ui.type("fresh")
+        await ui.press("enter")
+        await ui.until(lambda: "Created fresh" in ui.text)
+        assert kafka.configs["fresh"]["segment.ms"] == "7"
+
+
+async def test_clone_keeps_a_small_value_of_its_source_without_a_confirmation(
+    cluster: Any, kafka: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
+        return TopicDetails(configs=(value("segment.ms", "100", ConfigSource.TOPIC),))
+
+    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
+    async with topics(cluster) as ui:
+        await opened(ui, "G", "N")
+        await ui.type("fresh")
+        await ui.press("ctrl+s")
         await ui.until(lambda: bool(kafka.changes))
+        assert topic_changes(kafka) == [CreateTopic("fresh", 12, 3, {"segment.ms": "100"})]
 
 
 async def test_cloning_a_topic_needs_consent_when_the_source_configs_cannot_be_read(

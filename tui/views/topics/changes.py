@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.admin import TopicDefaults
@@ -24,7 +25,7 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_form import input_spec
-from ktui.tui.dialogs.form_flow import run_form_flow
+from ktui.tui.dialogs.form_flow import RETRY_HINT, run_form_flow
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
 from ktui.tui.dialogs.records.produce_form import ProduceForm
 from ktui.tui.resources.brokers import SelectedBroker
@@ -33,7 +34,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.terminal import is_served
 from ktui.tui.views.messages import Navigate, TopicGone
 from ktui.tui.views.topics.backups import ask_backup_directory, offer_restore
-from ktui.tui.views.topics.create_topic import CreateTopicForm, SourceTopic
+from ktui.tui.views.topics.create_topic import CreateTopicForm, HarmfulTopicDialog, SourceTopic
 from ktui.tui.views.topics.delete_topic import DeleteTopicDialog, DeleteTopicsDialog
 from ktui.tui.views.topics.edit_config import (
     RESET,
@@ -72,18 +73,34 @@ async def _run_create_form(
     )
     if source is not None and source.overrides is None and not await _agrees_to_omit_configs(app, source):
         return
-    form = CreateTopicForm(state, defaults, name=name, like=source, again=again, known=known)
-    submitted = await app.push_screen_wait(form)
-    if submitted is None or form.outcome is None:
+    make_form = partial(CreateTopicForm, state, defaults, name=name, like=source, again=again, known=known)
+    if (created := await _create_from_form(app, make_form)) is None:
         return
-    created = submitted["name"].strip()
-    state.refresh()
-    app.show_notification(" ".join((form.outcome.message, *form.outcome.notes)))
     app.release_keys()
     inputs_before = app.inputs
     await _wait_for_topic(state, created)
     if app.inputs == inputs_before:  # Do not switch screens on a user who has moved on.
         app.post_message(Navigate(Location(ScreenName.TOPIC, created)))
+
+
+async def _create_from_form(app: DialogHost, make_form: Callable[[], CreateTopicForm]) -> str | None:
+    """Return the name of the topic that the user has created. Declining a harm returns to the filled-in form."""
+    form = make_form()
+    while (submitted := await app.push_screen_wait(form)) is not None:
+        if form.outcome is not None:
+            app.state.refresh()
+            app.show_notification(" ".join((form.outcome.message, *form.outcome.notes)))
+            return str(submitted["name"]).strip()
+        assert form.unconfirmed is not None
+        dialog = HarmfulTopicDialog(
+            app.state, form.unconfirmed, "Create a topic", action="Create", if_refused=RETRY_HINT
+        )
+        if await app.push_screen_wait(dialog):
+            return form.unconfirmed.name if dialog.is_done else None
+        earlier = form
+        form = make_form()
+        form.resume(earlier)
+    return None
 
 
 async def _agrees_to_omit_configs(app: DialogHost, source: SourceTopic) -> bool:

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 from textual.binding import Binding, BindingType
 
 from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind
+from ktui.adapters.changes.config_units import Meant, with_needed_unit
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress
 from ktui.adapters.changes.shell import format_create_command
 from ktui.adapters.changes.topic_spec import CreateTopic
@@ -26,11 +28,12 @@ from ktui.adapters.cluster.fenced import fenced_brokers
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.change_form import input_spec
 from ktui.tui.dialogs.config_help import config_help_text
 from ktui.tui.dialogs.quota_notice import QuotaNotice
@@ -115,6 +118,8 @@ class CreateTopicForm(FormScreen):
         self._known = known or {}
         self._defaults = defaults
         self.outcome: ChangeOutcome | None = None
+        self.unconfirmed: CreateTopic | None = None
+        """The submitted topic, if it was not created because it has a harm that the user must confirm."""
         self._quota_notice = QuotaNotice(self)
         title = "Create a topic" if like is None else f"Create a topic like {safe(like.topic.name)}"
         title = title if again is None else f"Recreate {safe(again.name)} as an empty topic"
@@ -203,13 +208,14 @@ class CreateTopicForm(FormScreen):
             return FormOutcome(False, f"Nothing was created: {safe(str(error))}")
         except (AdapterError, ValueError) as error:
             return FormOutcome(False, safe(str(error)))
+        self.unconfirmed = spec if self.outcome is None else None
         return FormOutcome(True)
 
-    async def _create(self, cluster: LiveCluster, spec: CreateTopic) -> ChangeOutcome:
-        """Create the topic, and wait until every partition has a leader. This runs on the feed's thread."""
+    async def _create(self, cluster: LiveCluster, spec: CreateTopic) -> ChangeOutcome | None:
+        """Create the topic and wait for leaders, or return None if it has a harm. This runs on the feed's thread."""
         plan = await cluster.operator.plan(spec)
-        if plan.harms and not plan.refusals:  # The form stays open, so that the value can be corrected.
-            raise ConfigError(" ".join(("Nothing was created.", *(harm.message for harm in plan.harms))))
+        if plan.harms and not plan.refusals:
+            return None
         return await cluster.operator.apply(plan, report=self._post_progress)
 
     def _post_progress(self, progress: ChangeProgress) -> None:
@@ -222,6 +228,14 @@ class CreateTopicForm(FormScreen):
         """Give up a wait for the quota, which returns to the form, or else cancel the form."""
         if not self._quota_notice.cancel():
             super().action_leave()
+
+
+class HarmfulTopicDialog(ChangeDialog):
+    """The dialog that confirms the harms of a new topic. Any other topic needs no confirmation."""
+
+    def _describe(self, change: Change) -> tuple[ChangeSubject, Confirmation]:
+        assert isinstance(change, CreateTopic)
+        return ChangeSubject.topics(change.name), Confirmation(ConfirmKind.NAME, change.name)
 
 
 def _count_replica_hosts(snapshot: ClusterSnapshot) -> int:
@@ -286,7 +300,9 @@ def _field_specs(
         other_configs[DEDICATED_CONFIG_FIELDS["cleanup"]] = texts.pop("cleanup")
     texts["name"] = name
     texts["retention"] = _format_retention(texts["retention"])
-    texts["configs"] = "\n".join(f"{key}={value}" for key, value in sorted(other_configs.items()))
+    texts["configs"] = "\n".join(
+        f"{key}={with_needed_unit(key, Meant(value))}" for key, value in sorted(other_configs.items())
+    )
     specs = {field.name: input_spec(field, texts.get(field.name, "")) for field in CREATE_FIELDS}
     specs["configs"] = replace(specs["configs"], suggestions=known)
     retention = (

@@ -65,15 +65,10 @@ def test_each_topic_form_error_is_reported_at_its_field(
     assert part in found[field]
 
 
-@pytest.mark.parametrize(("release", "is_refused"), [("3.6", True), ("3.7", False), (None, False)])
-def test_min_isr_must_not_exceed_the_replication_factor_on_kafka_older_than_3_7(
-    release: str | None, is_refused: bool
-) -> None:
+def test_min_isr_that_stops_writes_is_no_field_error_because_it_can_be_confirmed() -> None:
     snapshot = small()
-    brokers = tuple(replace(broker, version=release) for broker in snapshot.brokers)
-    found = check({**GOOD, "replication_factor": "1"}, replace(snapshot, brokers=brokers))
-    expected = {"min_isr": "exceeds the replication factor (1): acks=all writes would always fail"}
-    assert found == (expected if is_refused else {})
+    brokers = tuple(replace(broker, version="3.6") for broker in snapshot.brokers)
+    assert check({**GOOD, "replication_factor": "1"}, replace(snapshot, brokers=brokers)) == {}
 
 
 def test_topic_form_rejects_a_replication_factor_above_the_number_of_registered_brokers() -> None:
