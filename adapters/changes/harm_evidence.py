@@ -20,6 +20,8 @@ class Unread:
     """The permission that reads it, such as `DescribeConfigs on topic orders`."""
     cause: str | None = None
     """The reason, unless the permission is missing."""
+    is_unreported: bool = False
+    """Whether it is unknown if the permission or a response was missing."""
 
     def __bool__(self) -> bool:
         raise TypeError("Unread has no truth value: check `isinstance(value, Unread)` first.")
@@ -27,7 +29,7 @@ class Unread:
     @staticmethod
     def unreported(what: str, permission: str) -> Unread:
         """Create the value for evidence that several reads have left out, for whichever reason."""
-        return Unread(what, permission, f"that requires a response, and {permission}")
+        return Unread(what, permission, is_unreported=True)
 
     @staticmethod
     def from_error(error: AdapterError, what: str, permission: str) -> Unread:
@@ -36,6 +38,8 @@ class Unread:
     @property
     def text(self) -> str:
         """Return a sentence that says what would settle the check."""
+        if self.is_unreported:
+            return f"The brokers did not report {self.what}. ktui needs {self.permission}."
         if self.cause is None:
             return f"To read {self.what}, ktui needs {self.permission}."
         return f"ktui could not read {self.what}: {self.cause.rstrip('.')}."

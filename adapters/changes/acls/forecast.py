@@ -64,6 +64,7 @@ _HIDDEN_BY_ACLS: Final = (ResourceKind.TOPIC, ResourceKind.TRANSACTIONAL_ID)
 _SETTINGS: Final = ("the authorizer's settings", "DescribeConfigs on Cluster")
 _USAGE: Final = ("which resources are in use", "Describe on Cluster and on the resources")
 _MEASURABLE: Final = (ResourceKind.TOPIC, ResourceKind.GROUP, ResourceKind.TRANSACTIONAL_ID)
+_UNLISTABLE: Final = Usage(is_complete=True, is_listable=False)
 
 
 @frozen
@@ -177,7 +178,7 @@ async def _forecast(
         used = (
             Usage((CLUSTER_NAME,), True)
             if entry.kind == ResourceKind.CLUSTER
-            else usage.get(entry.kind, Usage(is_complete=entry.kind not in _MEASURABLE))
+            else usage.get(entry.kind, Usage() if entry.kind in _MEASURABLE else _UNLISTABLE)
         )
         names = change.switched(entry, used.names) if used.names else []
         is_hidden = _is_hidden(change, entry, authorizer)
@@ -188,7 +189,7 @@ async def _forecast(
             findings.append(_access_harm(change, entry, (), authorizer, unguarded))
         elif not used.is_complete or (may_be_open and (names or is_hidden)):
             findings.append(Unmeasured(_possible_harm(change, entry), unread, IfUnmeasured.CONFIRM))
-        elif names or is_hidden or entry.kind not in (*_MEASURABLE, ResourceKind.CLUSTER):
+        elif names or is_hidden or not used.is_listable:
             unproven.append(describe_acl_resource(entry))
         elif change.is_creation and (idle := change.switched(entry, used.idle_groups)):
             warnings.append(_idle_group_warning(idle, authorizer))

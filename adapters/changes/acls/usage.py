@@ -17,6 +17,7 @@ from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.transactions import transactional_ids
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import NotSupportedError
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.groups.directory import GroupDirectory
 from ktui.frozen import frozen
@@ -36,6 +37,8 @@ class Usage:
     """The groups without members. Kafka keeps such a group only while it has offsets."""
     limit: int | None = None
     """The number of resources that were checked, if there are more."""
+    is_listable: bool = True
+    """False if a broker's release cannot list these resources. `is_complete` then covers only the other brokers."""
 
 
 async def used_topics(
@@ -68,8 +71,13 @@ async def used_groups(admin: BrokerAdmin, brokers: Iterable[int]) -> Usage:
 async def used_transactional_ids(admin: BrokerAdmin, brokers: Iterable[int]) -> Usage:
     """Return the transactional IDs that have not expired."""
     listing = partial(transactional_ids, producers=())
-    results = await best_effort_each(
-        lambda broker: admin.client.on_broker(ApiKey.LIST_TRANSACTIONS, broker, listing), brokers
-    )
-    names = {name for result in results if result is not UNKNOWN for name in result}
-    return Usage(tuple(sorted(names)), is_complete=UNKNOWN not in results)
+
+    async def list_ids(broker: int) -> Iterable[str] | None:
+        try:
+            return await admin.client.on_broker(ApiKey.LIST_TRANSACTIONS, broker, listing)
+        except NotSupportedError:  # Before Kafka 3.0.
+            return None
+
+    results = await best_effort_each(list_ids, brokers)
+    names = {name for result in results if result is not UNKNOWN for name in result or ()}
+    return Usage(tuple(sorted(names)), is_complete=UNKNOWN not in results, is_listable=None not in results)

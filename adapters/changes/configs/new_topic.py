@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from ktui.adapters.changes.configs.effects import TopicEffect, Transition
 from ktui.adapters.changes.configs.service_harms import topic_harms
 from ktui.adapters.changes.configs.state import ConfigState
 from ktui.adapters.changes.configs.unit_harms import unit_harms
-from ktui.adapters.changes.harms import Findings
+from ktui.adapters.changes.harm_evidence import Unread
+from ktui.adapters.changes.harms import Findings, Harm, HarmKind, IfUnmeasured, Unmeasured
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import MIN_ISR
 from ktui.adapters.cluster.partitions import Partition
 
 
@@ -25,4 +29,16 @@ def new_topic_harms(change: CreateTopic, factor: int | None, *, is_min_isr_stric
     return (
         *unit_harms(state, effects, is_empty=True),
         *topic_harms(state, effects, is_min_isr_strict=is_min_isr_strict),
+        *(_unmeasured_min_isr(change) if factor is None and is_min_isr_strict else ()),
     )
+
+
+def _unmeasured_min_isr(change: CreateTopic) -> Iterator[Unmeasured]:
+    """Warn about a min ISR that the default replication factor may not reach. Asking would stop usual deployments."""
+    min_isr = change.configs.get(MIN_ISR, "")
+    if min_isr.isdecimal() and int(min_isr) > 1:
+        text = (
+            f"{change.name} will reject acks=all writes if the default replication factor is below {min_isr}."
+        )
+        unread = Unread.unreported("that default", "DescribeConfigs on Cluster")
+        yield Unmeasured(Harm(HarmKind.STOP_WRITES, text, change.name), unread, IfUnmeasured.WARN)

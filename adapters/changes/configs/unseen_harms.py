@@ -59,7 +59,7 @@ def unread_config_harms(
     else:
         unread = Unread.unreported("the inherited value", _BROKER_PERMISSION)
     of_topics = (
-        Unmeasured(replace(one, message=f"In the worst case: {one.message}"), unread, IfUnmeasured.CONFIRM)
+        Unmeasured(replace(one, message=one.message.replace(" will ", " may ")), unread, IfUnmeasured.CONFIRM)
         for one in possible
     )
     return (*of_topics, *_unread_broker_harms(state))

@@ -11,6 +11,7 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.create_acls import CreateAcls
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError
 from tests.support.clusters.simulated.acls import CALLER
@@ -227,3 +228,10 @@ async def test_topics_beyond_the_limit_may_be_in_use(executor, monkeypatch) -> N
     (harm,) = plan.harms
     assert "clients without ACLs lose access to every Topic" in harm.message
     assert "at most 0 topics" in harm.message
+
+
+async def test_first_acl_on_a_transactional_id_gets_a_warning_if_kafka_cannot_list_them(cluster, executor):
+    cluster.disable(ApiKey.LIST_TRANSACTIONS)
+    plan = await executor.plan(create("app Write TransactionalId new"))
+    assert not plan.harms
+    assert any("could not be measured" in warning for warning in plan.warnings)

@@ -14,6 +14,7 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -201,7 +202,7 @@ async def test_size_limit_that_cannot_be_compared_harms_only_a_topic_with_record
     cluster.configs["orders"] = {"remote.storage.enable": str(fault == "tiered")}
     text = await harms(ORDERS, {"retention.bytes": "1000000"})
     assert ("may permanently delete" in text) is bool(ages)
-    assert ("their size: that requires a response, and Describe on Cluster" in text) is (
+    assert ("The brokers did not report their size. ktui needs Describe on Cluster." in text) is (
         bool(ages) and fault == "denied"
     )
 
@@ -498,3 +499,19 @@ async def test_refusal_offers_no_command_that_would_store_a_masked_secret(execut
     with_secret = "repeat the command with --confirm 1"
     without_secret = "run: ktui config set --broker 1 plugin.rate=hunter2 --confirm 1"
     assert str(refusal.value).endswith(with_secret if "password" in key else without_secret)
+
+
+async def test_harm_that_is_only_possible_is_not_stated_as_certain(cluster, harms):
+    cluster.put("orders", ((1, 2),))[0].isr = (1,)
+    cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    assert "may reject acks=all writes" in await harms(ORDERS, deletes=(MIN_ISR,))
+
+
+async def test_new_topic_gets_a_warning_if_an_unread_default_decides_whether_it_accepts_writes(
+    cluster, executor
+):
+    cluster.release = "3.6"
+    cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+    plan = await executor.plan(CreateTopic("fresh", 1, None, {MIN_ISR: "2"}))
+    assert not plan.harms
+    assert any("factor is below 2" in text and "DescribeConfigs on Cluster" in text for text in plan.warnings)

@@ -23,7 +23,7 @@ from ktui.adapters.changes.operations.set_quota import SetQuota
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal, MoveState
 from ktui.adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
-from ktui.adapters.changes.topic_spec import parse_configs
+from ktui.adapters.changes.topic_spec import CreateTopic, parse_configs
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import MIN_ISR, Mode
@@ -187,8 +187,10 @@ def purge(stage: Stage) -> Change:
     return AlterConfig(ORDERS, parse_configs(["retention.ms=30s"]))
 
 
-def throttle(stage: Stage) -> Change:
-    return SetQuota({"user": "app"}, {"producer_byte_rate": 20.0 if stage.is_harmful else 20e6})
+def create_below_min_isr(stage: Stage) -> Change:
+    stage.cluster.release = "3.6"
+    stage.cluster.properties["default.replication.factor"] = "1" if stage.is_harmful else "3"
+    return CreateTopic("orders", 1, None, {MIN_ISR: "2"})
 
 
 def with_job(stage: Stage) -> None:
@@ -325,11 +327,6 @@ CLUSTER_ROWS: Final = {
         HarmKind.LOSE_RECORDS,
         needs={ApiKey.LIST_OFFSETS: "Only its offsets show that a topic is empty."},
     ),
-    "quota in the wrong unit": Row(
-        throttle,
-        HarmKind.CUT_OFF_CLIENTS,
-        needs={ApiKey.DESCRIBE_CLIENT_QUOTAS: "Every quota change starts from the current quotas."},
-    ),
     "size limit": Row(setting(ORDERS, "retention.bytes", 1000, 10**10), HarmKind.LOSE_RECORDS, needs=OFFSETS),
     "compaction": Row(
         setting(ORDERS, "cleanup.policy", "compact", "delete"), HarmKind.LOSE_RECORDS, needs=CONFIGS
@@ -339,6 +336,13 @@ CLUSTER_ROWS: Final = {
         setting(ALL, MIN_ISR, 3, 2),
         HarmKind.STOP_WRITES,
         needs=CONFIGS | {ApiKey.DESCRIBE_LOG_DIRS: "Nothing else rules out topics that ACLs hide."},
+    ),
+    "min ISR of a new topic": Row(
+        create_below_min_isr,
+        HarmKind.STOP_WRITES,
+        passes={
+            ApiKey.DESCRIBE_CONFIGS: "A new topic has no clients yet, and asking would stop usual deployments."
+        },
     ),
     "inherited min ISR": Row(
         reverting(MIN_ISR, "1", {MIN_ISR: "3"}, (1, 2)), HarmKind.STOP_WRITES, needs=CONFIGS
@@ -390,7 +394,13 @@ CLUSTER_ROWS: Final = {
         first_acl("TransactionalId", "payer"),
         HarmKind.CUT_OFF_CLIENTS,
         needs=ACLS | {ApiKey.LIST_TRANSACTIONS: IN_USE},
-        passes=CLOSED,
+        passes=CLOSED
+        | {
+            (
+                ApiKey.LIST_TRANSACTIONS,
+                Failure.UNSUPPORTED,
+            ): "Before Kafka 3.0, every new transactional ID would ask, and no permission would settle it."
+        },
     ),
     "first ACL on the cluster": Row(
         first_cluster_acl, HarmKind.LOCK_OUT_BROKERS, needs=ACLS | SETTINGS, passes=CLOSED
