@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.client.requests.topic_defaults import PARENTS
 from ktui.adapters.parsing.duration_text import format_exact_duration
 
 PURGE_MS: Final = 60_000
 """A retention time below this empties a topic, and is often a number in the wrong unit."""
 _LEAST_PLAUSIBLE: Final = {"retention.ms": PURGE_MS, "retention.bytes": 1_000, "segment.ms": 1_000}
+_TOPIC_KEYS: Final = {PARENTS[key][0]: key for key in _LEAST_PLAUSIBLE}
+"""The topic configs by the broker config from which they inherit in the same unit."""
 _HOUR_S: Final = 3_600
 _ROUND_MS: Final = 10_000
 
@@ -36,6 +39,6 @@ def _looks_like_seconds(number: int) -> bool:
 
 def with_needed_unit(key: str, value: str) -> str:
     """Return the value for a ktui command: with its unit, if it is meant and would be doubted without one."""
-    if not isinstance(value, Meant) or (number := doubtful_number(key, value)) is None:
+    if not isinstance(value, Meant) or (number := doubtful_number(_TOPIC_KEYS.get(key, key), value)) is None:
         return value
     return format_exact_duration(number) if key.endswith(".ms") else f"{number}B"

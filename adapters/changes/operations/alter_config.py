@@ -17,7 +17,7 @@ from ktui.adapters.changes.change import (
     ResourcePermission,
     SubjectKind,
 )
-from ktui.adapters.changes.config_units import with_needed_unit
+from ktui.adapters.changes.config_units import Meant, with_needed_unit
 from ktui.adapters.changes.configs.broker_names import is_topic_only_config, unknown_keys
 from ktui.adapters.changes.configs.forecast import read_forecast, read_unread
 from ktui.adapters.changes.configs.state import ConfigState, read_config_state, removed_keys
@@ -636,7 +636,7 @@ def _inverse_change(change: AlterConfig, current: Mapping[str, ConfigValue] | No
         for key in keys
         if key in current and current[key].source is change.owner.own_source
     }
-    sets = {key: value for key, value in overrides.items() if value is not None}
+    sets = {key: Meant(value) for key, value in overrides.items() if value is not None}
     if len(sets) < len(overrides):
         return None
     return AlterConfig(change.owner, sets, tuple(key for key in keys if key not in overrides))

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import re
 import shlex
 
 import pytest
 
+from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import parse_configs
+from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.cluster_options import options_for_changes, options_with_zookeeper
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.exits import ExitCode
@@ -58,6 +62,44 @@ def test_printed_command_creates_all_topics_and_still_skips_existing_ones(
     assert "retention.ms=30s" in refused.printed_command
     assert [run(refused.printed_command).code for _ in range(2)] == [0, 0]
     assert set(cluster.topics) == {"old", "a", "b"}
+
+
+@pytest.mark.slow
+@CONNECTIONS
+@pytest.mark.parametrize("name", ["rollback of a running reassignment", "superset of a running reassignment"])
+def test_printed_cancellation_lets_the_refused_reassignment_run(
+    name, connection, tmp_path, monkeypatch, capsys
+):
+    cluster = SimulatedCluster()
+    change = asyncio.run(ROWS[name].set_up(Stage(cluster, tmp_path, True)))
+    run = shell_for(cluster, tmp_path, monkeypatch, capsys)
+    typed = f"{shlex.join(operation_for(change).command_args(change))} {connection}"
+    refused = run(typed)
+    assert (refused.code, cluster.changes) == (3, []), refused.err
+    cancelled = run(refused.err.partition("first cancel it with:")[2].strip())
+    assert (cancelled.code, cluster.moving) == (0, {}), cancelled.err
+    assert run(typed).code == ExitCode.DONE
+
+
+@pytest.mark.slow
+def test_undo_command_gives_a_doubtful_old_value_its_unit(tmp_path, monkeypatch, capsys):
+    cluster = SimulatedCluster(topics={"a": 1, "b": 1})
+    for name in "ab":
+        cluster.configs[name]["segment.ms"] = "100"
+    run = shell_for(cluster, tmp_path, monkeypatch, capsys)
+    changed = run("config set --topic a --topic b segment.ms=1h --json -p dev")
+    undone = run(json.loads(changed.out)["changes"][0]["plan"]["undo"].partition("ktui ")[2])
+    assert (undone.code, cluster.configs["a"]["segment.ms"]) == (0, "100"), undone.err
+
+
+@pytest.mark.slow
+def test_command_of_a_broker_change_keeps_its_unit(tmp_path, monkeypatch, capsys):
+    change = AlterConfig(ConfigOwner.all_brokers(), parse_configs(["log.roll.ms=500ms"]))
+    cluster = SimulatedCluster(topics={"a": 1})
+    cluster.properties["log.roll.ms"] = "3600000"
+    run = shell_for(cluster, tmp_path, monkeypatch, capsys)
+    ended = run(f"{shlex.join(operation_for(change).command_args(change))} -p dev")
+    assert ended.code == ExitCode.DONE, ended.err
 
 
 @pytest.mark.slow
