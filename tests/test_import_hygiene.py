@@ -58,7 +58,7 @@ HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
 FIRST_ROW_MODULES = 507
 PRELOADED_MODULES = 941
-COMMAND_MODULES = {"topic list": 309, "topic describe orders": 332, "group list": 343, "status": 349}
+COMMAND_MODULES = {"topic list": 310, "topic describe orders": 334, "group list": 344, "status": 350}
 
 
 def count_own(loaded: Iterable[str]) -> int:

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 import click
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.cli.changes.stray_words import refuse_stray_words
 from ktui.tui.cli.context_keys import CHANGE_JSON, VALIDATE_ONLY
 from ktui.tui.cli.exits import print_note, run_command
 from ktui.tui.cli.help_pages import command_path
@@ -110,6 +109,8 @@ class ChangeCommand(StrictCommand):
 
     def _check_words(self, ctx: click.Context, args: list[str]) -> None:
         if self._operation not in _CONFIRMED_BY_NAME:
+            from ktui.tui.cli.changes.stray_words import refuse_stray_words
+
             refuse_stray_words(self, ctx, args)
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:

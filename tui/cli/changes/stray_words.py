@@ -61,7 +61,14 @@ def _continued_option(last: str, word: str) -> str | None:
         return f"{last} takes no value, so {word!r} would be read as a name." if is_value else None
     if last.endswith(",") or _is_unit(last, word):
         return f"{word!r} would be read as a name. Did you mean {shlex.quote(last + word)}?"
+    if _is_other_policy(last, word):
+        return f"{word!r} would be read as a name. Did you mean {shlex.quote(f'{last},{word}')}?"
     return None
+
+
+def _is_other_policy(setting: str, word: str) -> bool:
+    key, _, value = setting.rpartition("=")
+    return key.endswith("cleanup.policy") and {value, word} == {"compact", "delete"}
 
 
 def _is_unit(setting: str, word: str) -> bool:
