@@ -216,6 +216,7 @@ async def test_cloned_topic_has_the_same_partition_count_and_configs_as_the_orig
         ]
 
 
+@pytest.mark.slow
 async def test_form_creates_no_topic_until_a_doubtful_number_has_a_unit(
     cluster: Any, kafka: SimulatedCluster
 ) -> None:
@@ -236,6 +237,7 @@ async def test_form_creates_no_topic_until_a_doubtful_number_has_a_unit(
         await ui.until(lambda: "fresh" in kafka.topics)
 
 
+@pytest.mark.slow
 async def test_topic_with_a_harm_is_created_once_its_name_is_typed(
     cluster: Any, kafka: SimulatedCluster
 ) -> None:
@@ -254,6 +256,7 @@ async def test_topic_with_a_harm_is_created_once_its_name_is_typed(
         assert kafka.configs["fresh"]["segment.ms"] == "7"
 
 
+@pytest.mark.slow
 async def test_clone_keeps_a_small_value_of_its_source_without_a_confirmation(
     cluster: Any, kafka: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -52,7 +52,7 @@ async def test_bulk_config_change_updates_all_topics_in_one_request(
     assert plan.warnings == ()
     assert plan.undo == (
         "(can permanently delete records) "
-        "ktui config set --topic orders --topic payments retention.ms=1000; "
+        "ktui config set --topic orders --topic payments retention.ms=1s; "
         "ktui config delete --topic refunds retention.ms"
     )
     topics = "--topic orders --topic payments --topic refunds"
