@@ -157,7 +157,8 @@ class CopiedIds:
             return False
         self._warn(
             specimen.line,
-            "the schema has no fingerprint, so its ID is kept, although ktui cannot compare the schemas",
+            "the schema has no fingerprint, so its ID is kept. If the record comes from another registry, "
+            f"check that ID {source.id} is the same schema in both",
         )
         return True
 

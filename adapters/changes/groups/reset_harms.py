@@ -29,6 +29,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.groups.history.recent import RECENT_MS, KnownResets, commit_rhythm, may_complete_rhythm
 from ktui.adapters.groups.model import GroupType
+from ktui.adapters.groups.requests.commit_offsets import RESET_MARKER
 
 _MAX_NAMED_PARTITIONS: Final = 5
 _REREAD_AFTER_S: Final = 2.0
@@ -108,6 +109,15 @@ async def needs_marker(
         return False
     keys = [(move.topic, move.index) for move in change.moves]
     return may_complete_rhythm(committers.log, keys, await read_resets())
+
+
+def marker_warnings(change: ResetOffsets) -> tuple[str, ...]:
+    if not change.is_marked:
+        return ()
+    return (
+        f"{change.group} seems to be reset repeatedly, so its offsets get the commit metadata {RESET_MARKER!r}. "
+        "Confluent Parallel Consumer cannot start from that. To remove it, delete the group and reset it again.",
+    )
 
 
 async def read_own_resets(context: PlanContext, operation: str, group: str) -> KnownResets:

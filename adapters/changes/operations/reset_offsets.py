@@ -38,6 +38,7 @@ from ktui.adapters.changes.groups.reset_change import (
 from ktui.adapters.changes.groups.reset_harms import (
     consumer_check,
     find_overwritten,
+    marker_warnings,
     needs_marker,
     past_end_check,
     read_own_resets,
@@ -198,7 +199,14 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             change,
             request=f"{self._api_for(change).title}: {change.group}, {counted(len(change.moves), 'partition')}",
             undo=_undo_text(change, state),
-            warnings=(*leading, *skipped, *about_clients, *warnings, *targets.warnings),
+            warnings=(
+                *leading,
+                *skipped,
+                *about_clients,
+                *marker_warnings(change),
+                *warnings,
+                *targets.warnings,
+            ),
             facts=tuple(_plan_lines(change.moves, targets.ends, len(targets.offsets), unread)),
             receiver=state.coordinator_text,
             preconditions=(self._offsets_as_planned(change, state), _targets_in_range(change)),

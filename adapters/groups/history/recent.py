@@ -65,8 +65,12 @@ def commit_rhythm(
 
 
 def may_complete_rhythm(log: GroupLog, partitions: Iterable[TopicPartition], resets: KnownResets) -> bool:
-    """Return whether one more commit can make one of the partitions look like a consumer's."""
-    return any(len(_unexplained_times(log, key, resets)) + 1 >= _MIN_COMMITS for key in partitions)
+    """Return whether the next commit would be the first to make a partition look like a consumer's.
+
+    More commits than that are those of a real consumer, because ktui would have marked its own.
+    """
+    counts = (len(_unexplained_times(log, key, resets)) for key in partitions)
+    return max(counts, default=0) + 1 == _MIN_COMMITS
 
 
 def _unexplained_times(log: GroupLog, key: TopicPartition, resets: KnownResets) -> list[int]:

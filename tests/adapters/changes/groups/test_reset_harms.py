@@ -147,6 +147,7 @@ async def test_loop_of_resets_from_any_machine_is_not_taken_for_a_consumer(clust
         ("job", False, (6, 1), RESET_MARKER),
         ("job", True, (6, 1), ""),
         ("job", False, (1,), ""),
+        ("job", False, range(280, 180, -5), ""),
         ("job", False, (2_000, 1_000), ""),
         ("new", False, (), ""),
     ],
@@ -158,8 +159,10 @@ async def test_reset_is_marked_only_in_a_series_on_a_group_that_has_never_had_me
     cluster.never_joined = set() if has_had_members else {group}
     log_commits(cluster, "job", ORDERS, ages_s)
     change = ResetOffsets(group, ResetTarget.EARLIEST, only=(("orders", None),))
-    await executor.apply(await executor.plan(change), typed="yes")
+    plan = await executor.plan(change)
+    await executor.apply(plan, typed="yes")
     assert sent_metadata(cluster) == [metadata]
+    assert any("commit metadata" in warning for warning in plan.warnings) is bool(metadata)
 
 
 async def test_resets_that_the_audit_log_explains_are_never_marked(cluster, executor, committed):
