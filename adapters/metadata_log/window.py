@@ -28,7 +28,9 @@ _OFFSET_BYTES: Final = 72
 _FIRST_STEP: Final = 8_000
 """A little more than an idle hour, in offsets."""
 _NO_OP_BYTES: Final = 12
-"""No record with content fits into this size."""
+"""Two records do not fit into this size."""
+_NO_OP_END: Final = b"\x01\x14\0\0\0"
+"""A `NoOpRecord` without headers. The markers that end a transaction are just as short."""
 _WAIT_S: Final = 10.0
 
 
@@ -150,7 +152,7 @@ def _extend(part: _Range, fetched: FetchedLog, end: int, since: float) -> Steps[
         if at < since:
             part.batches.clear()
             part.begins_at = since
-        elif len(batch.records) > _NO_OP_BYTES:
+        elif len(batch.records) > _NO_OP_BYTES or not bytes(batch.records).endswith(_NO_OP_END):
             part.batches.append(batch)
         if timer.is_over():
             yield

@@ -168,9 +168,10 @@ async def test_changes_of_a_transaction_are_events_only_if_it_commits(
     batches = [
         [BEGIN, build.topic("inside", topic_id(8)), build.partition(0, topic_id(8))],
         [Record(4, {"type": 2, "resource": "inside", "name": "retention.ms", "value": "1"})],
-        [*ending, build.topic("after", topic_id(9)), build.partition(0, topic_id(9))],
+        ending,
+        [build.topic("after", topic_id(9)), build.partition(0, topic_id(9))],
     ]
-    for records in [list(chain(*batches))] if is_one_batch else batches:
+    for records in [list(chain(*batches))] if is_one_batch else filter(None, batches):
         controller.write(records)
     past = await read(await connected(controller))
     assert Counter(entry.topic for entry in entries(past)) == Counter(topics)
