@@ -203,7 +203,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         if self._sending and not self._warned:
             self._warned = True
             self._show_message(
-                "The request was sent, but there is no response yet. Press esc again to stop waiting.",
+                "The request may have been sent, but there is no response yet. Press esc again to stop waiting.",
                 Tone.WARN,
             )
         else:
@@ -228,7 +228,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._focused_before_submit = self.focused
         self._warned = False
         self._lock("waiting for a response")
-        self._show_message("Sent. Waiting for a response.", Tone.MUTED)
+        self._show_message("Waiting for a response.", Tone.MUTED)
         self.run_worker(self._run_submit(self._submit, self.values()), group=SEND_GROUP, exit_on_error=False)
 
     async def _run_submit(self, submit: Submit, values: dict[str, str]) -> None:

@@ -219,6 +219,16 @@ async def test_form_ignores_further_submits_while_waiting_for_a_response() -> No
 
 
 @pytest.mark.slow
+async def test_form_does_not_claim_to_have_sent_what_may_still_need_confirmation() -> None:
+    app = FormApp()
+    async with app.run_test(size=SIZE) as pilot:
+        app.may_respond.clear()
+        await pilot.press(*"orders", "ctrl+s")
+        await pilot.pause()
+        assert part(pilot, "message").strip() == "Waiting for a response."
+
+
+@pytest.mark.slow
 async def test_form_preview_updates_with_the_field_values() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
