@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from ktui.adapters.changes.configs.effects import TopicEffect, Transition
 from ktui.adapters.changes.configs.service_harms import topic_harms
@@ -31,6 +32,18 @@ def new_topic_harms(change: CreateTopic, factor: int | None, *, is_min_isr_stric
         *topic_harms(state, effects, is_min_isr_strict=is_min_isr_strict),
         *(_unmeasured_min_isr(change) if factor is None and is_min_isr_strict else ()),
     )
+
+
+def harmful_configs(change: CreateTopic, factor: int | None, *, is_min_isr_strict: bool) -> set[str]:
+    """Return the configs without which the topic would lack one of its harms."""
+
+    def harms_without(omitted: str | None) -> set[Harm | Unmeasured]:
+        configs = {key: value for key, value in change.configs.items() if key != omitted}
+        rest = replace(change, configs=configs)
+        return set(new_topic_harms(rest, factor, is_min_isr_strict=is_min_isr_strict))
+
+    harms = harms_without(None)
+    return {key for key in change.configs if harms and harms - harms_without(key)}
 
 
 def _unmeasured_min_isr(change: CreateTopic) -> Iterator[Unmeasured]:

@@ -10,7 +10,7 @@ from functools import partial
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.broker_availability import read_cordoned, read_fenced
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui.adapters.changes.configs.new_topic import new_topic_harms
+from ktui.adapters.changes.configs.new_topic import harmful_configs, new_topic_harms
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.harms import HarmCheck
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
@@ -46,7 +46,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import has_strict_min_isr, min_isr_strictness
-from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
 from ktui.adapters.common.concurrency import gather_pair, in_background
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.common.formats import counted
@@ -212,6 +212,8 @@ async def _read_defaults_and_warnings(
     if remaining := sufficient(defaults) - needed:
         cordoned |= await read_cordoned(context, remaining)
     is_min_isr_strict = min_isr_strictness([context.identity.release])
+    factor = effective_replication_factor(change, defaults)
+    harmful = harmful_configs(change, factor, is_min_isr_strict=has_strict_min_isr(context.identity.release))
     warnings = create_warnings(
         change,
         defaults,
@@ -219,9 +221,16 @@ async def _read_defaults_and_warnings(
         is_min_isr_strict=is_min_isr_strict,
         fenced=fenced,
         cordoned=cordoned,
+        harmful=harmful,
     )
-    if defaults == TopicDefaults() and effective_new_min_isr(change, defaults) is None:
+    min_isr = effective_new_min_isr(change, defaults)
+    if defaults == TopicDefaults() and min_isr is None:
         warnings += ("The brokers' defaults could not be read, so min.insync.replicas was not checked.",)
+    elif factor is None and min_isr is not None and min_isr > 1 and MIN_ISR not in harmful:
+        warnings += (
+            f"{MIN_ISR} is {min_isr}, and the default replication factor could not be read. Unless that is higher, "
+            "acks=all writes will fail if one broker goes down.",
+        )
     return defaults, warnings
 
 

@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES
 from ktui.adapters.cluster.config_comparison import normalize_config_value
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.duration_text import format_exact_duration
 
 REMOTE_STORAGE: Final = "remote.storage.enable"
@@ -254,5 +255,6 @@ def _retention_text(key: str, value: str | None) -> str | None:
     if name == "retention.ms":
         return f"Records older than {format_exact_duration(int(value) * factor)} will be permanently deleted."
     if name == "retention.bytes":
-        return f"The oldest records beyond {int(value):,} bytes per partition will be permanently deleted."
+        size = counted(int(value), "byte")
+        return f"The oldest records beyond {size} per partition will be permanently deleted."
     return None

@@ -8,7 +8,7 @@ from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.config_warnings import format_risks, new_topic_risks
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.model import MIN_ISR, Mode
 from ktui.adapters.common.formats import counted
 
 _SAFE_REPLICAS = 3
@@ -23,11 +23,13 @@ def create_warnings(
     is_min_isr_strict: bool | None = False,
     fenced: Collection[int] | None = (),
     cordoned: Collection[int] = (),
+    harmful: Collection[str] = (),
 ) -> tuple[str, ...]:
     """Return the warnings for a topic that is about to be created.
 
     `live_brokers` are the IDs of the active brokers. `is_min_isr_strict` is the result of `min_isr_strictness`.
     `fenced` are the inactive brokers that can still get replicas, or None if they are unknown.
+    `harmful` are the configs that the caller reports as harms, which a warning would only repeat.
     """
     warnings: list[str] = []
     if factor := effective_replication_factor(spec, defaults):
@@ -36,7 +38,7 @@ def create_warnings(
         # Only a broker that is down can come back. For any other shortage, Kafka rejects the topic.
         is_placeable = fenced is None or factor <= len(usable) + len(fenced)
         in_sync = _initial_isr_size(spec, factor, live_brokers if spec.assignment else usable)
-        min_isr = effective_new_min_isr(spec, defaults)
+        min_isr = None if MIN_ISR in harmful else effective_new_min_isr(spec, defaults)
         warnings += _durability_warnings(
             factor, min_isr, in_sync if is_placeable else factor, len(live_brokers), is_min_isr_strict
         )
@@ -45,7 +47,7 @@ def create_warnings(
     partitions = len(spec.assignment or ()) or spec.partitions or defaults.partitions or 1
     brokers = replica_brokers(spec.assignment or ()) or {*live_brokers, *(fenced or ())}.difference(cordoned)
     warnings += _partition_count_warnings(partitions * (factor or 1), len(brokers))
-    warnings += format_risks(new_topic_risks(spec.configs))
+    warnings += format_risks([risk for risk in new_topic_risks(spec.configs) if risk.key not in harmful])
     warnings += _ignored_retention_warnings(spec.configs)
     if "." in spec.name and "_" in spec.name:
         warnings.append("The name contains both '.' and '_', which can collide in Kafka's metric names.")

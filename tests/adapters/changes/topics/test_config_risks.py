@@ -170,3 +170,7 @@ def test_index_that_cannot_hold_one_entry_is_said_to_stop_writes(size: str, stop
         config_warnings({}, {"log.index.size.max.bytes": size}),
     ):
         assert any("will fail" in warning.text for warning in warnings) is stops_writes
+
+
+def test_retention_of_one_byte_is_singular() -> None:
+    assert "beyond 1 byte per" in config_warnings({}, {"retention.bytes": "1"})[0].text

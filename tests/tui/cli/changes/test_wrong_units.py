@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+import re
 import time
 
 import pytest
 
 from ktui.adapters.changes.shell import create_topic_args
 from ktui.adapters.changes.topics.definition import TopicDefinition
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.cli.changes.simulated_shell import shell_for
 
@@ -87,6 +90,31 @@ def test_unit_does_not_confirm_a_purge_of_a_topic_with_records(run, kafka):
 def test_min_isr_above_the_replicas_is_a_harm_where_it_rejects_writes(run, kafka, release, code):
     kafka.release = release
     assert run("topic create a --replication-factor 1 --config min.insync.replicas=2 -p dev").code == code
+
+
+@pytest.mark.parametrize(
+    "config",
+    ["retention.ms=7", "retention.bytes=1", "segment.ms=7", "segment.bytes=67", "min.insync.replicas=2"],
+)
+def test_harm_of_a_new_topic_is_not_repeated_as_a_warning(run, kafka, config):
+    kafka.release = "3.6"
+    configs = f"--config {config} --config delete.retention.ms=1 --config cleanup.policy=compact,delete"
+    ended = run(f"topic create a --replication-factor 1 {configs} --confirm a --json -p dev")
+    plan = json.loads(ended.out)["changes"][0]["plan"]
+    assert len(plan["harms"]) == 1
+    warned = {re.split("[: ]", text)[0] for text in plan["warnings"]}
+    assert "delete.retention.ms" in warned
+    assert config.partition("=")[0] not in warned
+
+
+@pytest.mark.parametrize(("release", "min_isr", "count"), [("3.6", 4, 1), ("4.1", 4, 1), ("4.1", 1, 0)])
+def test_min_isr_gets_one_warning_if_the_default_replication_factor_is_unreadable(
+    run, kafka, release, min_isr, count
+):
+    kafka.release = release
+    kafka.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+    ended = run(f"topic create a --config min.insync.replicas={min_isr} -p dev")
+    assert (ended.code, ended.err.count("acks=all")) == (0, count)
 
 
 def test_no_topic_is_created_until_all_are_confirmed(run, kafka):
