@@ -140,7 +140,8 @@ class ChangeBatch(Change):
                 return _stopped(batch, done, (outcome.message, *outcome.notes))
             messages.append(outcome.message)
             notes += outcome.notes
-        if reverted := [text for one in await executor.check_lasting() for text in (one.message, *one.notes)]:
+        checked = await executor.check_lasting()
+        if reverted := [text for _, one in checked for text in (one.message, *one.notes)]:
             return ChangeOutcome(OutcomeState.INCOMPLETE, reverted[0], notes=(*reverted[1:], *notes))
         if len(messages) > _MAX_LISTED_OUTCOMES:
             messages = [f"All {len(messages)} changes were made."]

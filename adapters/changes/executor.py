@@ -422,8 +422,8 @@ class ChangeExecutor:
         executor._unchecked = []  # noqa: SLF001 (the copy is of this class)
         return executor
 
-    async def check_lasting(self) -> list[ChangeOutcome]:
-        """Return the new outcome of each change of the list that another client has reverted, and audit it."""
+    async def check_lasting(self) -> list[tuple[ChangePlan, ChangeOutcome]]:
+        """Return each plan of the list that another client has reverted with its new outcome, and audit that."""
         if not (applied := self._unchecked):
             return []
         self._unchecked = []
@@ -436,9 +436,10 @@ class ChangeExecutor:
             if message is not None:
                 state = OutcomeState.INCOMPLETE
                 note = await asyncio.to_thread(self._audit.write_result, one.intent, state.value, message)
-                outcomes.append(ChangeOutcome(state, message, notes=() if note is None else (note,)))
+                outcome = ChangeOutcome(state, message, notes=() if note is None else (note,))
+                outcomes.append((one.requested, outcome))
                 if observer := OBSERVER.get():
-                    observer.finished(one.requested, outcomes[-1])
+                    observer.finished(one.requested, outcome)
         return outcomes
 
     async def revert(self, applied: ChangePlan, change: Change) -> ChangeOutcome:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -64,12 +64,14 @@ async def execute_change(
     confirmed: str | None = None,
     prints_moves: bool = False,
     lists_first: bool = False,
+    known_warnings: Collection[str] = (),
     print_result: Callable[[str], None] = print_change_result,
 ) -> int:
     """Plan a change unless it is already a plan, confirm it if required, apply it and return the exit code.
 
     With `prints_moves`, reassignment progress is printed. `print_result` receives the success message, or the plan
     in a dry run. `lists_first` always prints the facts, and before the warnings, which a long list would push away.
+    `known_warnings` were printed for an earlier change, and are not repeated.
     """
     plan = change if isinstance(change, ChangePlan) else await operator.plan(change)
     if operator.is_dry_run:
@@ -83,7 +85,8 @@ async def execute_change(
     if lists_first:
         sys.stderr.writelines(f"{safe(line)}\n" for line in fit_facts(plan.facts, sys.stderr))
     for warning in plan.warnings:
-        print_error(f"note: {safe(warning)}")
+        if warning not in known_warnings:
+            print_error(f"note: {safe(warning)}")
     confirmation = await obtain_confirmation(replace(plan, facts=()) if lists_first else plan, confirmed)
     plan = as_reviewed(plan) if _has_prompt(plan, confirmed) else plan
     printer = _ProgressPrinter(prints_moves)
@@ -93,20 +96,34 @@ async def execute_change(
 async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> int:
     """Print the plan of a change without applying it. `then` explains how to apply it."""
     plan = await operator.plan(change)
+    print_plan(plan)
+    print_next_step(operator, [plan], then=then)
+    return ExitCode.DONE
+
+
+def print_plan(plan: ChangePlan) -> None:
+    """Print the facts of a plan that is not applied, and the objections to it."""
     for fact in fit_facts(plan.facts):
         print_message(fact)
     if sys.stdout.isatty():  # Scripts read one line per partition from a reassignment plan.
         print_disk_chart(plan)
-    print_plan_notes(operator, plan, then=then)
-    return ExitCode.DONE
+    _print_objections(plan)
 
 
 def print_plan_notes(operator: ChangeExecutor, plan: ChangePlan, *, then: str) -> None:
     """Print the objections to a plan that is not applied. `then` explains how to apply it."""
     _print_objections(plan)
+    print_next_step(operator, [plan], then=then)
+
+
+def print_next_step(operator: ChangeExecutor, plans: Sequence[ChangePlan], *, then: str) -> None:
+    """Say that the plans were not applied. `then` explains how to apply them, unless one would be blocked."""
     if operator.is_dry_run:
-        _print_unvalidated([plan], NO_VALIDATION)
-    print_error(_DRY_RUN_NOTE if operator.is_dry_run else f"note: nothing was changed; {then}")
+        _print_unvalidated(plans, NO_VALIDATION)
+    if operator.is_dry_run or any(plan.refusals for plan in plans):
+        print_error(_DRY_RUN_NOTE)
+    else:
+        print_error(f"note: nothing was changed; {then}")
 
 
 def report_dry_run(

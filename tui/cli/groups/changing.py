@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 import click
@@ -21,6 +22,7 @@ from ktui.adapters.changes.groups.reset_change import (
     reset_from_file,
 )
 from ktui.adapters.changes.groups.share_groups import restorable_offsets
+from ktui.adapters.changes.harms import unmeasured_warnings
 from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
@@ -33,8 +35,9 @@ from ktui.tui.cli.changes.change_command import CONFIRMED, is_given, parse_field
 from ktui.tui.cli.changes.run_change import (
     execute_change,
     print_harms,
+    print_next_step,
+    print_plan,
     report_outcome,
-    show_plan,
 )
 from ktui.tui.cli.changes.several import confirm_harms
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
@@ -114,13 +117,14 @@ async def reset_groups(
                 return await _apply_plans(
                     executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
                 )
-        codes = []
         with planned_together():
             for change in changes:
                 if len(changes) > 1:
                     print_lines((f"{safe(change.group)}:",))
-                codes.append(await show_plan(executor, change, then="add --execute to reset the offsets."))
-        return max(codes)
+                plans.append(await executor.plan(change))
+                print_plan(plans[-1])
+        print_next_step(executor, plans, then="add --execute to reset the offsets.")
+        return ExitCode.DONE
 
 
 async def _apply_plans(
@@ -131,18 +135,35 @@ async def _apply_plans(
     The caller has had the harms confirmed. It puts blocked plans first, so that the guards reject them before
     any request is sent.
     """
-    codes = []
+    codes: list[int] = []
     executor = executor.for_list() if len(plans) > 1 else executor
     remaining = list(plans)
+    shared = {text for text in plans[0].warnings if all(text in plan.warnings for plan in plans)}
+    unchecked: dict[str, str] = {}  # A reset that may yet be overwritten is reported after the check.
+    reverted = []
     try:
         while remaining:
             plan = remaining.pop(0)
-            typed = plan.confirmation.expected
-            codes.append(await execute_change(executor, plan, confirmed=typed, print_result=print_result))
+            is_checked_later = (
+                len(plans) > 1 and not executor.is_dry_run and unmeasured_warnings(plan.harm_checks)
+            )
+            code = await execute_change(
+                executor,
+                plan,
+                confirmed=plan.confirmation.expected,
+                known_warnings=shared if codes else (),
+                print_result=partial(unchecked.__setitem__, plan.name) if is_checked_later else print_result,
+            )
+            codes.append(code)
+        for plan, outcome in await executor.check_lasting():
+            unchecked.pop(plan.name, None)
+            reverted.append(outcome)
     finally:
+        for message in unchecked.values():
+            print_result(message)
         if remaining:
             print_error(f"not changed: {safe(', '.join(plan.name for plan in remaining))}")
-    codes += map(report_outcome, await executor.check_lasting())
+    codes += map(report_outcome, reverted)
     return max(codes)
 
 

@@ -52,10 +52,8 @@ async def _change_voters(
             return await execute_change(
                 executor, plan, print_result=print_error if as_json else print_change_result
             )
-    if is_unsafe := any(refusal.guard is GuardName.QUORUM for refusal in plan.refusals):
-        print_plan_notes(executor, plan, then="the quorum is not ready for this change.")
-    else:
-        print_plan_notes(executor, plan, then="add --execute to apply the plan.")
+    print_plan_notes(executor, plan, then="add --execute to apply the plan.")
+    is_unsafe = any(refusal.guard is GuardName.QUORUM for refusal in plan.refusals)
     return ExitCode.GUARDED if is_unsafe else ExitCode.DONE
 
 

@@ -53,7 +53,8 @@ async def _finalize(
         print_error(f"blocked: {refusal.message}")
     if _blockers(plan):
         return ExitCode.GUARDED
-    print_note("the controller accepts this plan. Nothing was changed; add --execute to finalize.")
+    then = "" if plan.refusals else "; add --execute to finalize"
+    print_note(f"the controller accepts this plan. Nothing was changed{then}.")
     return ExitCode.DONE
 
 

@@ -273,6 +273,16 @@ async def test_command_waits_once_for_all_groups(cluster, reset_all, waits, offs
     assert waits.await_count == 1
 
 
+async def test_command_prints_no_success_for_an_overwritten_group(cluster, reset_all, waits, capsys):
+    waits.side_effect = lambda seconds: cluster.groups["job"].update({ORDERS: 41})
+    await reset_all("job", "other")
+    out, err = capsys.readouterr()
+    assert "Reset the offsets of other" in out
+    assert "Reset the offsets of job" not in out + err
+    assert "The reset of job was overwritten" in err
+    assert err.count("Offsets on topics that you are not authorized") == 1
+
+
 @pytest.mark.parametrize(("offset", "state"), [(100, "done"), (41, "incomplete")])
 async def test_json_and_the_audit_log_have_one_final_outcome_for_each_group(
     cluster, reset_all, waits, paths, capsys, offset, state

@@ -190,3 +190,15 @@ async def test_offset_reset_applies_the_printed_plan_despite_a_concurrent_commit
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
     assert capsys.readouterr().out == "orders,0,2\norders,1,3\n"
     assert kafka.groups["audit"] == {("orders", 0): 2, ("orders", 1): 3}
+
+
+@pytest.mark.slow
+async def test_resets_that_are_not_yet_checked_are_reported_if_a_later_one_fails(
+    kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    kafka.hidden = {"__consumer_offsets"}
+    kafka.on_change = lambda: kafka.members.update(billing=[MEMBER])
+    changes = build_resets(["audit", "billing"], **{**NO_TARGET, "to_offset": 9})
+    with pytest.raises(RequestError):
+        await reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
+    assert capsys.readouterr().out == "Reset the offsets of audit in 2 partitions.\n"
