@@ -277,7 +277,7 @@ class ReassignOperation(Operation[Reassign]):
                 *describe_copy_size(current, change.moves, disks, context.snapshot.sizes.by_broker),
                 *(() if change.placement is None else change.placement.notes),
                 *(() if is_saturating else _full_speed_warnings(change, current)),
-                *_plan_warnings(change, current, running),
+                *_plan_warnings(change, original, running),
                 *replacing,
                 *min_isr_warnings,
                 *_offline_warnings([key for key in offline if key[0] not in emptied]),
@@ -638,7 +638,7 @@ def _full_speed_warnings(change: Reassign, current: Mapping[TopicPartition, Repl
 
 def _plan_warnings(
     change: Reassign,
-    current: Mapping[TopicPartition, Replicas],
+    original: Mapping[TopicPartition, Replicas],
     running: Mapping[TopicPartition, Reassignment] | Unknown,
 ) -> Iterator[str]:
     """Warn about batches, fewer replicas and running reassignments."""
@@ -647,7 +647,7 @@ def _plan_warnings(
             f"Each broker gets at most {counted(change.moves_per_broker, 'move')} at once in each direction. "
             f"Keep ktui running, or continue later with: {RESUME_COMMAND}"
         )
-    fewer = sum(len(new) < len(current[key]) for key, new in change.moves.items())
+    fewer = sum(len(new) < len(original[key]) for key, new in change.moves.items())
     if fewer:
         yield f"{counted(fewer, 'partition')} will end up with fewer replicas."
     if running is UNKNOWN:

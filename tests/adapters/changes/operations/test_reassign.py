@@ -723,3 +723,13 @@ async def test_partitions_that_already_have_their_replicas_are_left_out(operator
     assert plan.change.moves == {ORDERS: (2, 3)}
     with pytest.raises(NothingToDoError):
         await operator.plan(Reassign({("orders", 1): (2, 3)}))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("target", "warns"), [((2, 3), False), ((3,), True)])
+async def test_replicas_that_are_still_being_added_do_not_count_as_lost(
+    operator: ChangeExecutor, target: tuple[int, ...], warns: bool
+) -> None:
+    await run(operator, Reassign({ORDERS: (2, 3)}, throttle=RATE, waits=False))
+    plan = await operator.plan(Reassign({ORDERS: target}, throttle=RATE * 2))
+    assert ("1 partition will end up with fewer replicas." in plan.warnings) is warns
