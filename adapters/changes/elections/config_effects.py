@@ -70,7 +70,7 @@ async def check_min_isr_write(admin: BrokerAdmin, owner: ConfigOwner, *, is_over
 
 
 def _refusal(owner: ConfigOwner, reason: str) -> GuardRefusal:
-    override = f"To accept the risk, run the change as a command with {IGNORE_ELR.option}."
+    override = f"To accept the risk, pass {IGNORE_ELR.option} on the command line."
     return GuardRefusal(GuardName.CLEAN_ELECTION, f"{owner.subject_text} not changed. {reason} {override}")
 
 

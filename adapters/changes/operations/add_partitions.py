@@ -323,8 +323,8 @@ def _not_moving(context: PlanContext, change: AddPartitions, is_moving: bool | N
             "replicas are in sync"
         )
         text = (
-            f"{change.topic} was not changed, because {reason}, or accept extra replicas by running the change as a "
-            f"command with {_IGNORE_REASSIGNMENT.option}."
+            f"{change.topic} was not changed, because {reason}, or accept extra replicas by passing "
+            f"{_IGNORE_REASSIGNMENT.option} on the command line."
         )
         return (), (GuardRefusal(GuardName.REASSIGNMENT, text),)
 

@@ -23,7 +23,7 @@ _WARNING: Final = (
 _REFUSAL: Final = GuardRefusal(
     GuardName.TIERED_STORAGE,
     f"{REMOTE_METADATA_TOPIC} is an internal topic that tiered storage needs. Nothing was changed. To accept "
-    f"the risk to every tiered topic, run the change as a command with {OVERRIDE.option}.",
+    f"the risk to every tiered topic, pass {OVERRIDE.option} on the command line.",
 )
 
 

@@ -131,7 +131,11 @@ async def test_reassignment_refuses_new_partitions_without_the_override(
     cluster = stage.cluster
     plan = await stage.plan(AddPartitions("orders", 3, ignores_reassignment=is_ignored))
     cluster.moving = moving
-    with nullcontext() if is_ignored else pytest.raises(GuardError, match="--ignore-reassignment"):
+    with (
+        nullcontext()
+        if is_ignored
+        else pytest.raises(GuardError, match="passing --ignore-reassignment on the command line")
+    ):
         await stage.operator.apply(as_reviewed(plan) if starts_late else plan, typed="yes")
     assert len(stage.cluster.describe("orders").partitions) == (3 if is_ignored else 1)
     assert ("--ignore-reassignment" in plan.command) is is_ignored

@@ -30,7 +30,7 @@ async def test_changing_the_remote_log_metadata_topic_requires_the_ignore_tiered
     cluster.fill()
     operator = operator_of()
     plan = await operator.plan(change)
-    with pytest.raises(GuardError, match="--ignore-tiered-storage"):
+    with pytest.raises(GuardError, match="pass --ignore-tiered-storage on the command line"):
         await operator.apply(plan, typed=plan.confirmation.expected)
     plan = await operator.plan(replace(change, ignores_tiered_storage=True))
     assert "--ignore-tiered-storage" in plan.command
