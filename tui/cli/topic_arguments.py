@@ -8,9 +8,12 @@ from typing import Final
 import click
 
 from ktui.adapters.cluster.topic_names import impossible_name_error
+from ktui.adapters.common.topic_patterns import topic_pattern_error
 
 _WILDCARDS: Final = re.compile(r"[*?\[\]!]")
 """The wildcards, which each command accepts or refuses itself."""
+_SEPARATOR: Final = re.compile(r",(?![^{}]*\})")
+"""A comma between names, as opposed to one in a shell's `{a,b}`."""
 _ANY_NAME_COMMANDS: Final = ("acl list", "acl delete", "topic create")
 """Kafka stores ACLs for impossible names too, and users must be able to remove them. Creation checks its own name."""
 
@@ -23,7 +26,9 @@ def check_topic_arguments(context: click.Context, path: str) -> None:
         value = context.params.get(parameter.name or "") or ()
         for text in (value,) if isinstance(value, str) else value:
             # `orders:0,3` selects partitions, and `orders, payments` is two topics.
-            for name in text.partition(":")[0].split(",") if isinstance(text, str) else ():
+            for name in _SEPARATOR.split(text.partition(":")[0]) if isinstance(text, str) else ():
+                if "," in name and (message := topic_pattern_error(name.strip(" "))):
+                    raise click.UsageError(message, context)
                 literal = _WILDCARDS.sub("_", name.strip(" "))
                 if literal and (message := impossible_name_error(literal, typed=name)):
                     raise click.UsageError(message, context)

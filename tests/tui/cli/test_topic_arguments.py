@@ -38,6 +38,7 @@ def test_carriage_return_is_escaped_and_named_as_the_cause(line: str) -> None:
         ("inv pay", "Found: space"),
         ("a,b\x1b", r"'b\\x1b'"),
         ("x" * 250, "249"),
+        ("a, t.{b,c}", r"'t\.\{b,c\}': no topic name contains '\{'\. The wildcards are"),
     ],
 )
 def test_other_impossible_names_get_their_cause(name: str, cause: str) -> None:
