@@ -123,6 +123,9 @@ class NewerValues:
                 "the topic, so that ktui scans it only if it is compacted"
             ) from None
 
+    def superseded(self) -> list[RecordId]:
+        return [record_id for record_id in self.replacements if self.is_superseded(record_id)]
+
     def is_superseded(self, record_id: RecordId) -> bool:
         """Return whether the dead letter's key may have got another value, or a tombstone, after its original."""
         one = self.replacements[record_id]

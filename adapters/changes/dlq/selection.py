@@ -15,6 +15,7 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dlq.comparison import Comparison
 from ktui.adapters.changes.dlq.newer_values import NewerValues, Replacement
 from ktui.adapters.changes.dlq.targets import TargetTopic, inspect_target, resample_target
+from ktui.adapters.changes.harms import Harm
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.cluster.topic_names import is_internal_name
@@ -119,6 +120,8 @@ class SendBackSelection:
     """The scans of the topics whose newer values must not be replaced."""
     superseded: list[RecordId] = field(default_factory=list)
     """The dead letters that are skipped, because they would replace a newer value."""
+    harms_of_skipped: Sequence[Harm] = ()
+    """The other harms that the phrase for the `superseded` dead letters would accept."""
     fingerprints: dict[str, dict[int, list[RecordId]]] = field(default_factory=dict)
     """The selected dead letters by target topic, and by the `fingerprint` of the record to be written."""
     receipts: Mapping[str | None, Sequence[Receipt]] = field(default_factory=dict)

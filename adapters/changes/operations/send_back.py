@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -33,11 +33,15 @@ from ktui.adapters.changes.dlq.selection import (
 from ktui.adapters.changes.dlq.sender import RESUME_HINT, DeadLetterSender
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.groups.readers import read_consumers
-from ktui.adapters.changes.harm_evidence import Unread
-from ktui.adapters.changes.harms import Findings, HarmCheck
+from ktui.adapters.changes.harm_evidence import without_unread
+from ktui.adapters.changes.harms import Findings, Harm, HarmCheck, harms_to_confirm, unconfirmed_harms
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.operations.send_back_harms import check_targets, scan_for_newer_values
+from ktui.adapters.changes.operations.send_back_harms import (
+    check_newer_values,
+    check_targets,
+    scan_for_newer_values,
+)
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.topic_checks import require_topic
@@ -317,34 +321,44 @@ async def _may_use_transactions(admin: BrokerAdmin, change: SendBack) -> bool:
 async def _select_without_superseded(
     context: PlanContext, change: SendBack, log: TopicLog
 ) -> tuple[SendBackSelection, Findings]:
-    """Select the dead letters, and return the harms of those that may replace newer values in a compacted topic."""
+    """Select the dead letters, and return the harms of those that may replace newer values.
+
+    Only a topic that is known to be compacted has dead letters skipped. If the rest would still need the phrase that
+    replaces newer values, none is skipped, so that the plan shows all that this phrase accepts.
+    """
     select = partial(_select_dead_letters, context, log=log, skips_unwritable=True)
     choice = await select(change)
     if not choice.record_ids and any(target and target.is_unwritable for target in choice.targets.values()):
         # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
         return await select(change, skips_unwritable=False), ()
     scan = partial(scan_for_newer_values, context.admin, replaces_newer=change.replaces_newer)
-    scans, findings = await scan(choice)
-    if not _has_superseded(scans.values()):
-        choice.newer_values = scans
-        return choice, tuple(findings.values())
-    if len(choice.record_ids) == change.first:  # Later dead letters take the place of the skipped ones.
-        scans, findings = await scan(await select(replace(change, first=None)))
-    choice = await select(change, newer_values=scans)
-    return choice, tuple(finding for name, finding in findings.items() if name in choice.by_target)
-
-
-def _has_superseded(scans: Iterable[NewerValues]) -> bool:
-    return any(scan.is_superseded(record_id) for scan in scans for record_id in scan.replacements)
+    scans = await scan(choice)
+    findings = check_newer_values(choice, scans)
+    if findings and not change.replaces_newer and all(isinstance(one, Harm) for one in findings.values()):
+        candidates, candidate_scans = choice, scans
+        if len(choice.record_ids) == change.first:  # Later dead letters take the place of the skipped ones.
+            candidates = await select(replace(change, first=None))
+            candidate_scans = await scan(candidates)
+        finished = without_unread(candidate_scans)
+        compacted = [target.topic.name for target in candidates.written_to if target.is_compacted]
+        rest = await select(
+            change, newer_values={name: finished[name] for name in finished.keys() & compacted}
+        )
+        if not check_newer_values(rest, candidate_scans):
+            rest.newer_values = finished
+            rest.harms_of_skipped = unconfirmed_harms(
+                harms_to_confirm(check_targets(candidates)), harms_to_confirm(check_targets(rest))
+            )
+            return rest, ()
+    choice.newer_values = {name: one for name, one in without_unread(scans).items() if name not in findings}
+    return choice, tuple(findings.values())
 
 
 def _superseded_notes(choice: SendBackSelection) -> Iterator[str]:
     if choice.superseded:
         yield f"Skipped to keep newer values: {plan_text.format_superseded(choice.superseded)}."
-    for name, scan in choice.newer_values.items():
-        target = choice.targets.get(name)
-        if target is not None and isinstance(target.configs, Unread) and _has_superseded([scan]):
-            yield f"A newer value is replaced only if {name} is compacted. {target.configs.text}"
+    for harm in choice.harms_of_skipped:
+        yield f"Sending the skipped dead letters may do another harm. {harm.message}"
 
 
 async def _select_dead_letters(

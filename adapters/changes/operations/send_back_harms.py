@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.changes.dlq.newer_values import NewerValues
@@ -16,44 +17,65 @@ from ktui.adapters.changes.key_placement import NAME_A_PARTITIONER, unread_keys
 from ktui.adapters.changes.optional_reads import optional_timeout_s
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.dlq.dead_letter import RecordId
 
 _UNKNOWN_POLICY_SCAN_S: Final = 10.0
 """A topic that only may be compacted can be an event log that takes hours to read."""
 
+type Scans = Mapping[str, NewerValues | Unread]
+"""The scan of each target that may be compacted, or why there is none."""
+
 
 async def scan_for_newer_values(
     admin: BrokerAdmin, choice: SendBackSelection, *, replaces_newer: bool
-) -> tuple[dict[str, NewerValues], dict[str, Harm | Unmeasured]]:
-    """Scan each target that may be compacted. Return the scans that decide what is skipped, and the other findings."""
-    scans = {}
-    findings: dict[str, Harm | Unmeasured] = {}
+) -> Scans:
+    """Scan each target that may be compacted for the keys of the selected dead letters."""
+    scans: dict[str, NewerValues | Unread] = {}
     for target in choice.written_to:
         name = target.topic.name
         if not (replacements := choice.replacements.get(name)):
             continue
         if isinstance(target.configs, Unread) and replaces_newer:  # The scan could only ask the same again.
-            findings[name] = _unscanned(target, target.configs)
+            scans[name] = target.configs
             continue
         within_s = None if target.is_compacted else optional_timeout_s(_UNKNOWN_POLICY_SCAN_S)
         scan = NewerValues(target.topic, replacements, within_s=within_s)
         try:
             await scan.scan(admin.client)
         except AdapterError as error:
-            unread = Unread.from_error(error, f"the records of {name}", f"Read on topic {name}")
-            findings[name] = _unscanned(target, unread)
+            scans[name] = Unread.from_error(error, f"the records of {name}", f"Read on topic {name}")
             continue
-        superseded = [record_id for record_id in scan.replacements if scan.is_superseded(record_id)]
-        if superseded and replaces_newer:
-            text = (
-                f"{format_dead_letter_count(len(superseded))} will replace newer values in {name}, which "
-                f"{target.compaction_clause}: {format_superseded(superseded)}."
-            )
-            findings[name] = Harm(HarmKind.REPLACE_NEWER_VALUES, text, name)
-        elif (
-            not target.is_unreadable
-        ):  # Otherwise the partitions were empty, and the scan could not continue.
+        # Without Read, a scan succeeds only if the partitions are empty, and it could not continue.
+        if not target.is_unreadable:
             scans[name] = scan
-    return scans, findings
+    return scans
+
+
+def check_newer_values(choice: SendBackSelection, scans: Scans) -> dict[str, Harm | Unmeasured]:
+    """Return a finding for each target in which the selected dead letters may replace newer values."""
+    findings: dict[str, Harm | Unmeasured] = {}
+    for target in choice.written_to:
+        name = target.topic.name
+        if (scan := scans.get(name)) is None or not (selected := choice.replacements.get(name)):
+            continue
+        if isinstance(scan, Unread):
+            findings[name] = _unscanned(target, scan)
+        elif superseded := [record_id for record_id in scan.superseded() if record_id in selected]:
+            findings[name] = _replacing(target, superseded)
+    return findings
+
+
+def _replacing(target: TargetTopic, superseded: Sequence[RecordId]) -> Harm | Unmeasured:
+    name = target.topic.name
+    text = (
+        f"{format_dead_letter_count(len(superseded))} {'will' if target.is_compacted else 'may'} replace newer "
+        f"values in {name}, which {target.compaction_clause}: {format_superseded(superseded)}."
+    )
+    if not isinstance(target.configs, Unread):
+        return Harm(HarmKind.REPLACE_NEWER_VALUES, text, name)
+    # Records cannot settle this: keys recur in any topic, and one without a key may predate the cleanup policy.
+    text = f"{text} Nothing is replaced if the topic is not compacted."
+    return Unmeasured(Harm(HarmKind.REPLACE_NEWER_VALUES, text, name), target.configs, IfUnmeasured.CONFIRM)
 
 
 def _unscanned(target: TargetTopic, unread: Unread) -> Unmeasured:

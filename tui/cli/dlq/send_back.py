@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
-import shlex
 import time
+from dataclasses import replace
 from math import inf
 from typing import Any, Final
 
-from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.dlq.selection import SendBack, SendBackSelection
 from ktui.adapters.changes.harms import HarmKind, harm_documents
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.shell import format_ktui_command, with_confirmation
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
-from ktui.tui.cli.changes.run_change import obtain_confirmation, report_lost, report_outcome, show_plan
+from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_notes, report_lost, report_outcome
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui.tui.cli.printing import print_change_result, print_json
+from ktui.tui.cli.fitting.facts import fit_facts
+from ktui.tui.cli.printing import print_change_result, print_json, print_text
+from ktui.tui.text.sanitise import safe
 
 _PROGRESS_INTERVAL_S: Final = 5.0
 
@@ -41,8 +44,6 @@ async def _send_back(
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.snapshot()
         executor = cluster.operator
-        if not executes and not as_json:
-            return await show_plan(executor, change, then="add --execute to send the records.")
         try:
             plan = await executor.plan(change)
         except NothingToDoError:
@@ -50,7 +51,12 @@ async def _send_back(
                 print_json(_result_document(change, None, None))
             raise
         if not executes:
-            print_json(_result_document(change, plan, None))
+            if as_json:
+                print_json(_result_document(change, plan, None))
+            else:
+                print_text(map(safe, fit_facts(plan.facts)))
+                print_plan_notes(executor, plan, then=_next_step(plan))
+                _print_advice_on_skipped(plan, target)
             return ExitCode.DONE
         for message in () if plan.refusals else (*plan.facts, *plan.warnings):
             print_note(message)
@@ -59,11 +65,40 @@ async def _send_back(
     if as_json:
         print_json(_result_document(change, plan, outcome))
     code = report_outcome(outcome, print_error if as_json else print_change_result)
-    assert isinstance(plan.change, SendBack)
-    if plan.change.choice is not None and plan.change.choice.superseded:
-        phrase = shlex.quote(change.topic + HarmKind.REPLACE_NEWER_VALUES.clause)
-        print_note(f"to send the skipped dead letters and lose the newer values, add --confirm {phrase}")
+    _print_advice_on_skipped(plan, target)
     return code
+
+
+def _selection(plan: ChangePlan) -> SendBackSelection:
+    assert isinstance(plan.change, SendBack)
+    assert plan.change.choice is not None
+    return plan.change.choice
+
+
+def _next_step(plan: ChangePlan) -> str:
+    """Return what a dry run advises."""
+    if not _selection(plan).record_ids:
+        return "no dead letter would be sent."
+    if plan.harms:
+        return f"to accept the harm and send the records, run: {safe(plan.command)}"
+    return "add --execute to send the records."
+
+
+def _print_advice_on_skipped(plan: ChangePlan, target: ConnectionConfig) -> None:
+    """Print the command for one skipped dead letter, which repeats no other record even from a new state directory."""
+    if plan.refusals or not (skipped := _selection(plan).superseded):
+        return
+    assert isinstance(plan.change, SendBack)
+    partition, offset, _ = skipped[0]
+    args = plan.operation.command_args(replace(plan.change, only=(partition, offset), first=None))
+    phrase = plan.change.topic + HarmKind.REPLACE_NEWER_VALUES.clause
+    command = format_ktui_command(with_confirmation(args, phrase), target)
+    print_note(f"to send a skipped dead letter, which can replace the newer value, run: {safe(command)}")
+    if len(skipped) > 1:
+        print_note(
+            "without --record, that command sends every dead letter that its state directory does not list as "
+            "sent. From a new state directory, it can duplicate those that were not skipped."
+        )
 
 
 def _result_document(

@@ -7,52 +7,19 @@ import asyncio
 import pytest
 
 from ktui.adapters.changes.dlq import newer_values
-from ktui.adapters.changes.dlq.selection import SendBack
-from ktui.adapters.changes.executor import ChangeExecutor
-from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import GuardError, NoResponseError
 from ktui.adapters.dlq.dead_letter import SENT_BACK_HEADER
+from tests.adapters.changes.dlq.compacted_stage import Stage
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
-from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.partition import NOW_MS, StoredBatch
 from tests.support.virtual_time import run_virtual
 
 pytestmark = pytest.mark.slow
 
 PHRASE = "dlq and replace newer values"
-
-
-class Stage:
-    def __init__(self, paths) -> None:
-        self.cluster = SimulatedCluster()
-        (self.table,) = self.cluster.create("accounts")
-        (self.dlq,) = self.cluster.create("dlq")
-        self.cluster.configs["accounts"] = {"cleanup.policy": "compact"}
-        self.executor = ChangeExecutor(BrokerAdmin(self.cluster.pool), self.cluster.target, paths=paths)
-
-    def write(self, key: bytes, value: bytes | None) -> None:
-        self.table.append([(key, value)])
-
-    def fail(self, key: bytes, value: bytes, topic: str = "accounts", at_ms: int = NOW_MS) -> None:
-        """Write a record and its dead letter."""
-        origin = {"topic": topic, "partition": 0, "offset": self.table.high_watermark}
-        headers = [(f"__connect.errors.{name}", str(text).encode()) for name, text in origin.items()]
-        at = self.dlq.high_watermark
-        data = batch([SampleRecord(at, at_ms, key, value, headers)])
-        self.dlq.batches.append(StoredBatch(range(at, at + 1), data, [NOW_MS], NOW_MS, [value]))
-        if topic == "accounts":
-            self.write(key, value)
-
-    async def plan(self, **options):
-        return await self.executor.plan(SendBack("dlq", wait_s=0, without_transactions=True, **options))
-
-    async def send(self, plan, typed="yes") -> tuple[OutcomeState, list[bytes | None]]:
-        before = len(self.table.values())
-        outcome = await self.executor.apply(plan, typed=typed)
-        return outcome.state, self.table.values()[before:]
 
 
 @pytest.fixture
@@ -153,12 +120,32 @@ def without_configs(stage, request) -> None:
         stage.cluster.disable(ApiKey.DESCRIBE_CONFIGS)
 
 
-async def test_newer_value_is_kept_if_the_cleanup_policy_is_unknown(stage, without_configs):
+async def test_newer_value_stops_the_whole_run_if_the_cleanup_policy_is_unknown(stage, without_configs):
     stage.write(b"ann", b"99")
     stage.fail(None, b"no key")
     plan = await stage.plan()
-    assert any("only if accounts is compacted" in warning for warning in plan.warnings)
-    assert await stage.send(plan) == (OutcomeState.INCOMPLETE, [b"20", b"no key"])
+    (harm,) = plan.harms
+    assert "1 dead letter may replace newer values in accounts, which may be compacted: 0:0." in harm.message
+    with pytest.raises(GuardError):
+        await stage.send(plan)
+    assert await stage.send(plan, PHRASE) == (OutcomeState.DONE, [b"10", b"20", b"no key"])
+
+
+async def test_late_value_is_kept_if_the_cleanup_policy_is_unknown(stage, without_configs):
+    plan = await stage.plan()
+    stage.write(b"bob", b"99")
+    assert await stage.send(plan) == (OutcomeState.INCOMPLETE, [b"10"])
+
+
+async def test_plan_that_needs_the_phrase_for_one_target_shows_what_it_replaces_in_another(stage):
+    stage.write(b"ann", b"99")
+    stage.cluster.create("hidden")[0].append([(b"eve", b"1")])
+    stage.cluster.configs["hidden"] = {"cleanup.policy": "compact"}
+    stage.cluster.denied.add("hidden")
+    stage.fail(b"eve", b"1", topic="hidden")
+    plan = await stage.plan()
+    assert {harm.resource for harm in plan.harms} == {"accounts", "hidden"}
+    assert plan.harms == (await stage.plan(replaces_newer=True)).harms
 
 
 async def test_unknown_cleanup_policy_stops_nothing_without_a_newer_value(stage, without_configs):
