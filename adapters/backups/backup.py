@@ -50,6 +50,8 @@ from ktui.frozen import frozen
 FAILOVER_TIMEOUTS: Final = 6
 """The number of request timeouts for which a backup or restore waits for a new leader."""
 _MAX_THROTTLE_S: Final = 600.0
+_CONFIGS_DENIED: Final = "Reading the configs requires DescribeConfigs on the topic."
+"""The note by which a file records why it lacks the configs."""
 _MAX_NAME_LENGTH: Final = 120
 
 
@@ -118,8 +120,10 @@ def backup_warnings(header: Header, trailer: Trailer) -> Iterator[str]:
         more = f", and {len(errors) - 1:,} more" if len(errors) > 1 else ""
         yield f"The backup may lack groups, because some could not be read ({errors[0].rstrip('.')}{more})."
     if header.configs is None:
-        yield "The backup lacks the topic's configs."
-    yield from trailer.notes
+        # Whoever restores the backup may have the permission.
+        cause = ", because it was made without DescribeConfigs" if _CONFIGS_DENIED in trailer.notes else ""
+        yield f"The backup lacks the topic's configs{cause}."
+    yield from (note for note in trailer.notes if note != _CONFIGS_DENIED)
 
 
 def check_destination(path: Path) -> None:
@@ -288,7 +292,7 @@ async def _read_header(
 
 def _config_notes(error: AdapterError | None) -> Iterator[str]:
     if isinstance(error, AuthorizationError):
-        yield "Reading the configs requires DescribeConfigs on the topic."
+        yield _CONFIGS_DENIED
     elif error is not None:
         yield f"The configs could not be read: {str(error).rstrip('.')}."
 

@@ -46,6 +46,7 @@ from ktui.adapters.changes.restores.request import (
 )
 from ktui.adapters.changes.restores.target import (
     find_conflicts,
+    is_denied_configs,
     read_topic_state,
     require_inactive_group,
     unusable_reason,
@@ -54,6 +55,7 @@ from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.confirmation.topics import doubt_warnings
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topic_names import is_internal_name
@@ -131,10 +133,18 @@ class RestorePlanner:
         return findings
 
     def _refuse_guesses(
-        self, configs: Mapping[str, str], chosen: Collection[str], *, topic_exists: bool
+        self,
+        configs: Mapping[str, str],
+        chosen: Collection[str],
+        *,
+        topic_exists: bool,
+        is_blind: bool = False,
     ) -> None:
         """Refuse to let the cluster's defaults decide what is deleted, if the backup lacks the source's configs."""
-        if self._header.configs is not None or not (keys := guessed_configs(configs, chosen)):
+        keys = guessed_configs(configs, chosen, is_blind=is_blind)
+        if self._header.configs is not None:
+            keys = [key for key in keys if is_blind and key not in configs]
+        if not keys:
             return
 
         def remedy(*settings: str) -> str:
@@ -152,8 +162,9 @@ class RestorePlanner:
         else:
             advice = f"To avoid this, {remedy(*limits)}."
         hint = " -1 keeps all records, so use the source's limit if you know it." if limits else ""
+        names = " and ".join(filter(None, (", ".join(keys[:-1]), keys[-1])))
         self._refuse(
-            f"The backup lacks the topic's configs, and the cluster's default {' and '.join(keys)} could delete "
+            f"The backup lacks the topic's configs, and the cluster's default {names} could delete "
             f"records that the source kept. {advice}{hint}"
         )
 
@@ -184,18 +195,22 @@ class RestorePlanner:
         change = self._change
         source = self._header.effective_configs
         defaults = unknown_to_none(await best_effort(read_new_topic_defaults(self._context))) or {}
-        if not defaults:
+        is_blind = await is_denied_configs(self._context.admin, change.topic)
+        configs = self._overrides()
+        if is_blind and not defaults:
+            configs |= self._pinned_configs(configs)
+        elif not defaults:
             self._warnings.append(
                 "The brokers' defaults could not be read. Retention is checked again once the topic exists, "
                 "before any record is written."
             )
-        configs = self._overrides()
-        self._refuse_guesses({**defaults, **configs}, configs, topic_exists=False)
+        self._refuse_guesses({**defaults, **configs}, configs, topic_exists=False, is_blind=is_blind)
         # The cleanup policy and timestamp type define what the records mean, so inherited values are kept too.
         if "cleanup.policy" in source and cleanup_policies(source) != cleanup_policies(defaults):
             configs.setdefault("cleanup.policy", source["cleanup.policy"])
         timestamp_type = {**defaults, **source, **configs}.get(TIMESTAMP_TYPE)
-        if LOG_APPEND_TIME in (timestamp_type, defaults.get(TIMESTAMP_TYPE)):
+        may_append = is_blind and TIMESTAMP_TYPE not in defaults
+        if may_append or LOG_APPEND_TIME in (timestamp_type, defaults.get(TIMESTAMP_TYPE)):
             configs[TIMESTAMP_TYPE] = CREATE_TIME
         factor = change.replication_factor or self._header.replication_factor
         create = CreateTopic(change.topic, len(self._header.partitions), factor, configs)
@@ -207,9 +222,24 @@ class RestorePlanner:
             raise
         except RequestError as error:
             self._refuse(f"{error}{_CREATE_REMEDIES.get(error.code, '')}")
-        await self._check_configs({**defaults, **create.configs}, topic_exists=False)
+        predicted = {**defaults, **create.configs}
+        await self._check_configs(predicted, topic_exists=False)
         self._warn_about_consumers(TopicGroups(), [0] * len(self._header.partitions))
-        return RestoreTarget(create, uses_append_time=timestamp_type == LOG_APPEND_TIME)
+        return RestoreTarget(
+            create,
+            uses_append_time=timestamp_type == LOG_APPEND_TIME,
+            predicted_configs=predicted if is_blind else None,
+        )
+
+    def _pinned_configs(self, overrides: Mapping[str, str]) -> dict[str, str]:
+        """Return the source's values of the configs that delete records, in place of defaults that cannot be read."""
+        self._warnings.append(
+            f"Without DescribeConfigs on topic {self._change.topic}, ktui cannot check what it inherits, so its "
+            "cleanup policy, retention and timestamp type are set as overrides."
+        )
+        configs = {**self._header.effective_configs, **overrides}
+        keys = () if topic_settings(configs).has_retention is False else ("retention.ms", "retention.bytes")
+        return {key: configs[key] for key in ("cleanup.policy", *keys) if key in configs}
 
     def _warn_about_consumers(self, current: TopicGroups, ends: Sequence[int]) -> None:
         self._ends = ends

@@ -87,10 +87,15 @@ class RestoreRun:
 
     async def _checked_state(self, topic: TopicDescription) -> TopicState:
         """Check the real topic just before writing, because the plan could only predict its configs."""
+        admin = self._context.admin
+        predicted = self._target.predicted_configs
         attempts = self._context.patience.attempts()
         while True:
             try:
-                state = await read_topic_state(self._context.admin, topic)
+                if predicted is None:
+                    state = await read_topic_state(admin, topic)
+                else:
+                    state = TopicState(topic, predicted, await read_ranges(admin, topic))
                 break
             except AdapterError as error:  # Some brokers may not know a new topic yet.
                 if isinstance(error, AuthorizationError) or not await attempts.pause():

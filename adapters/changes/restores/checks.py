@@ -60,12 +60,18 @@ def check_target(
     ]
 
 
-def guessed_configs(configs: Mapping[str, str], chosen: Collection[str]) -> list[str]:
-    """Return the configs by which a target deletes records, although nobody chose their values."""
+def guessed_configs(
+    configs: Mapping[str, str], chosen: Collection[str], *, is_blind: bool = False
+) -> list[str]:
+    """Return the configs by which a target deletes records, although nobody chose their values.
+
+    `is_blind` means that a value that `configs` lacks cannot be checked later either.
+    """
     needed = ["cleanup.policy"]
     if "cleanup.policy" not in chosen or topic_settings(configs).has_retention is not False:
         needed.append("retention.ms")
-        if retention_limit(configs, "retention.bytes") is not None:
+        is_unknown = is_blind and "retention.bytes" not in configs
+        if is_unknown or retention_limit(configs, "retention.bytes") is not None:
             needed.append("retention.bytes")
     return [key for key in needed if key not in chosen]
 

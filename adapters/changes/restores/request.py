@@ -58,6 +58,8 @@ class RestoreTarget:
     """Whether the new topic is switched to LogAppendTime once the records are written."""
     known_conflicts: frozenset[str] = frozenset()
     """The configs about which the plan has warned."""
+    predicted_configs: Mapping[str, str] | None = None
+    """The configs that the new topic will have, if the principal may not read them once it exists."""
 
 
 @frozen

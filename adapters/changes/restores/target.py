@@ -13,9 +13,11 @@ from ktui.adapters.changes.groups.coordinators import (
     reject_active_group,
     reject_share_group,
 )
+from ktui.adapters.changes.harm_evidence import Unread
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.restores.checks import Finding, check_target
 from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.changes.target_configs import read_target_configs
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
@@ -47,6 +49,12 @@ async def read_topic_state(admin: BrokerAdmin, topic: TopicDescription) -> Topic
     configs = {key: config.value for key, config in described.items() if config.value is not None}
     overrides = frozenset(key for key, config in described.items() if config.source is ConfigSource.TOPIC)
     return TopicState(topic, configs, await read_ranges(admin, topic), overrides)
+
+
+async def is_denied_configs(admin: BrokerAdmin, name: str) -> bool:
+    """Return whether the principal is known to lack DescribeConfigs. Kafka checks that before the topic's existence."""
+    configs = await read_target_configs(admin, name)
+    return isinstance(configs, Unread) and configs.cause is None
 
 
 def unusable_reason(state: TopicState, partitions: int) -> str | None:

@@ -120,10 +120,17 @@ def restore_into_compacted(stage: Stage) -> Change:
 
 
 def restore_expiring(stage: Stage) -> Change:
-    harmed_by_a_write(stage)
+    """Restore a topic that inherited unlimited retention. An override can keep that."""
+    cluster = stage.cluster
+    stage.is_harmed = lambda: (
+        cluster.count(ApiKey.PRODUCE) > 0 and cluster.configs["copy"].get("retention.ms") != "-1"
+    )
     stage.directory.mkdir()
-    stage.cluster.properties["log.retention.ms"] = str(DAY_MS if stage.is_harmful else -1)
-    return RestoreTopic(write_backup(stage.directory / "file", [stored(0)], configs={}), "copy")
+    cluster.properties["log.retention.ms"] = str(DAY_MS if stage.is_harmful else -1)
+    inherited = {"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}
+    return RestoreTopic(
+        write_backup(stage.directory / "file", [stored(0)], inherited_configs=inherited), "copy"
+    )
 
 
 def create_with_wrong_unit(stage: Stage) -> Change:
