@@ -335,7 +335,8 @@ async def _select_without_superseded(
     scans = await scan(choice)
     findings = check_newer_values(choice, scans)
     if findings and not change.replaces_newer and all(isinstance(one, Harm) for one in findings.values()):
-        candidates, candidate_scans = choice, scans
+        candidates = choice
+        candidate_scans = scans
         if len(choice.record_ids) == change.first:  # Later dead letters take the place of the skipped ones.
             candidates = await select(replace(change, first=None))
             candidate_scans = await scan(candidates)

@@ -47,7 +47,8 @@ def advised(text: str) -> str:
 
 def test_unknown_cleanup_policy_sends_nothing_until_the_printed_command_sends_all_once(stage, run):
     stage.cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-    planned, refused = run(SEND), run(f"{SEND} --execute")
+    planned = run(SEND)
+    refused = run(f"{SEND} --execute")
     assert (planned.code, refused.code, stage.table.values()[3:]) == (0, 3, [])
     for ended in (planned, refused):
         assert "may replace newer values" in ended.err
