@@ -32,7 +32,7 @@ def kafka(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> SimulatedCluster:
     cluster = SimulatedCluster(topics={"orders": 3, "hidden": 1})
     cluster.hidden.add("hidden")
 
-    async def open_side(stack, name, target) -> Side:
+    async def open_side(stack, name, target, **_) -> Side:
         return Side(name, cluster.pool, kraft([topic("orders")]), target.timeout_s)
 
     monkeypatch.setattr(sides, "open_side", open_side)

@@ -188,7 +188,7 @@ async def test_masks_of_the_source_hide_a_failed_task_message_on_the_screen_and_
         failure = FailedTask("c", 0, "org.example.DataException: card 4111")
         return MirrorReport((replace(MIRROR_REPORT.flows[0], failures=(failure,)),), ())
 
-    async def open_target(*_: object) -> Side:
+    async def open_target(*_: object, **__: object) -> Side:
         return Side("standby", CLUSTER.pool, small(), 1.0)
 
     config_path().write_text(config_path().read_text() + masks)

@@ -127,8 +127,7 @@ async def _restore(
                 print_lines((_restore_json(plan, None),))
             # A read-only or locked profile does not fail the plan, so that it can check a backup.
             is_unsafe = any(refusal.guard is GuardName.RESTORE for refusal in plan.refusals)
-            then = "the restore would be refused." if is_unsafe else "add --execute to restore the topic."
-            print_plan_notes(executor, plan, then=then)
+            print_plan_notes(executor, plan, then="add --execute to restore the topic.")
             return ExitCode.GUARDED if is_unsafe else ExitCode.DONE
         for note in (*plan.warnings, *(refusal.message for refusal in plan.refusals[1:])):
             print_note(safe(note))

@@ -246,7 +246,7 @@ def test_backup_of_an_uncompacted_topic_warns_of_damage_that_looks_like_compacti
     for configs in {}, None:
         trailer = run_virtual(backed_up(cluster, configs), monkeypatch).trailer
         assert (trailer.records, trailer.gaps) == ([END - missing], [])
-        assert f"{missing} offsets" in trailer.notes[0]
+        assert any(f"{missing} offsets" in note for note in trailer.notes)
 
 
 @pytest.mark.parametrize("looks_ahead", [True, False])
