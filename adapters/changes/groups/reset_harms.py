@@ -115,8 +115,9 @@ def marker_warnings(change: ResetOffsets) -> tuple[str, ...]:
     if not change.is_marked:
         return ()
     return (
-        f"{change.group} seems to be reset repeatedly, so its offsets get the commit metadata {RESET_MARKER!r}. "
-        "Confluent Parallel Consumer cannot start from that. To remove it, delete the group and reset it again.",
+        f"{change.group} has two recent commits that may be resets, so its offsets get the commit metadata "
+        f"{RESET_MARKER!r}. Confluent Parallel Consumer cannot start from that. To remove it, delete the group "
+        "and reset it again.",
     )
 
 

@@ -12,6 +12,7 @@ from ktui.adapters.backups.backup import backup_warnings
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import VerifiedBackup
+from ktui.adapters.changes.config_units import Meant
 from ktui.adapters.changes.configs.new_topic import new_topic_harms
 from ktui.adapters.changes.copied_schemas import check_restored_ids, open_registry
 from ktui.adapters.changes.dry_run import (
@@ -22,7 +23,7 @@ from ktui.adapters.changes.dry_run import (
 )
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
-from ktui.adapters.changes.harms import HARMLESS, Findings, HarmCheck
+from ktui.adapters.changes.harms import HARMLESS, Findings, HarmCheck, harms_to_confirm
 from ktui.adapters.changes.inherited_configs import read_new_topic_defaults
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
@@ -212,6 +213,10 @@ class RestorePlanner:
         may_append = is_blind and TIMESTAMP_TYPE not in defaults
         if may_append or LOG_APPEND_TIME in (timestamp_type, defaults.get(TIMESTAMP_TYPE)):
             configs[TIMESTAMP_TYPE] = CREATE_TIME
+        if is_blind and timestamp_type == LOG_APPEND_TIME:  # AlterConfigs implies DescribeConfigs.
+            self._warnings.append(
+                f"{change.topic} stays on {CREATE_TIME} without AlterConfigs. {append_time_advice(change)}"
+            )
         factor = change.replication_factor or self._header.replication_factor
         create = CreateTopic(change.topic, len(self._header.partitions), factor, configs)
         _CREATE.check(create)
@@ -290,8 +295,11 @@ class RestorePlanner:
         return create
 
     async def _check_creation(self, create: CreateTopic) -> None:
-        draft = await _CREATE.plan(self._context, create)
-        self._warnings += draft.warnings
+        stored = {key: Meant(text) for key, text in create.configs.items() if key not in self._change.configs}
+        draft = await _CREATE.plan(self._context, replace(create, configs={**create.configs, **stored}))
+        # The source had these configs, so their harms are only warnings here.
+        risks = new_topic_harms(replace(create, configs=stored), None, is_min_isr_strict=False)
+        self._warnings += (*draft.warnings, *(harm.message for harm in harms_to_confirm(risks)))
         assert draft.impact is not None
         factor = draft.impact.replication_factor
         min_isr = draft.impact.min_isr

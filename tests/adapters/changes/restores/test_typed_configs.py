@@ -20,4 +20,5 @@ async def test_bare_number_is_a_harm_unless_it_comes_from_the_backup(paths, tmp_
     change = RestoreTopic(path, "copy", configs=parse_configs(typed))
     plan = await ChangeExecutor(cluster.admin, cluster.target, paths=paths).plan(change)
     assert (bool(plan.harms), plan.refusals) == (is_harm, ())
+    assert any("segment.ms" in warning for warning in plan.warnings) or is_harm
     assert all(f"--config {config} " in plan.command for config in typed)
