@@ -40,7 +40,10 @@ async def test_override_of_a_down_broker_is_removed_through_the_active_controlle
 
     async def apply(*controllers: Address):
         executor = operator_of(ConnectionConfig(bootstrap_controllers=controllers))
-        return await executor.apply(await executor.plan(change), typed="yes")
+        plan = await executor.plan(change)
+        # The broker cannot say which retention it would inherit, or which topics it has.
+        assert [harm.kind.value for harm in plan.harms] == ["lose-records"]
+        return await executor.apply(plan, typed="9")
 
     with pytest.raises(ConfigError, match="--bootstrap-controller"):
         await apply()
