@@ -62,6 +62,7 @@ def test_worker_that_starts_on_a_later_day_uses_the_same_seed_and_prints_it_with
     output.fnmatch_lines(["[[]gw0[]]*", "E*used 20010203.", "To replay *KTUI_TEST_SEED=20010203"])
 
 
+@pytest.mark.slow
 def test_seed_that_is_not_a_number_is_a_usage_error(run, monkeypatch):
     monkeypatch.setenv(seeds.SEED_VARIABLE, "today")
     result = run("--tier=all")

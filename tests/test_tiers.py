@@ -6,12 +6,13 @@ import pytest
 
 from tests.support import slow_tests, sweeps
 
+pytestmark = pytest.mark.slow
+
 CASES = """
 import pytest
 
 def test_unmarked(): pass
 
-@pytest.mark.slow
 def test_slow(): pass
 
 @pytest.mark.integration
@@ -63,7 +64,6 @@ def test_command_line_selects_the_tiers(pytester, arguments, expected):
     assert sweeps.has_every_case is ("other_version" in expected)
 
 
-@pytest.mark.slow
 def test_pattern_that_matches_no_case_is_an_error(pytester):
     pytester.makepyfile(test_cases=CASES.replace('"3*"', '"9"'))
     failures = pytester.inline_run(*PLUGINS).getfailedcollections()

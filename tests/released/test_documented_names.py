@@ -65,6 +65,7 @@ EXISTING: Final[dict[str, Callable[[], Iterable[str]]]] = {
 }
 
 
+@pytest.mark.slow
 def test_documented_commands_options_and_choices_exist() -> None:
     documented = {
         f"{path} {name}"

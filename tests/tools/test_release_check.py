@@ -74,6 +74,7 @@ def test_gate_lists_its_checks_and_reports_each_with_the_commit(run, root):
     assert lines[-1].endswith(f" at {head} has passed the release gate.")
 
 
+@pytest.mark.slow
 def test_named_checks_run_without_the_others_and_are_not_called_the_gate(run):
     code, lines = run("good", good=shell("true"), bad=shell("false"))
     assert code == 0
@@ -133,12 +134,14 @@ def test_nothing_passes_until_a_failure_has_a_written_cause(run, root):
     assert cause.with_suffix(".log").read_text() == "broken\n"
 
 
+@pytest.mark.slow
 def test_skip_for_a_missing_program_is_no_pass_but_needs_no_cause(run, root):
     summary = "echo 'SKIPPED [1] test_it.py:3: needs Go'; echo '== 1 passed, 1 skipped in 0.1s =='"
     code, lines = run(only=Check(("sh", "-c", summary)))
     assert (code, lines[-2], causes(root)) == (1, "only: skipped: needs Go", [])
 
 
+@pytest.mark.slow
 def test_uncommitted_change_is_refused_before_any_check_runs(run, root):
     (root / "new").touch()
     with pytest.raises(GateError, match="Commit your changes"):
@@ -167,6 +170,7 @@ def test_setting_that_changes_the_tests_is_refused(run, monkeypatch, name):
         run(only=shell("true"))
 
 
+@pytest.mark.slow
 def test_seed_is_passed_to_the_checks(run, monkeypatch):
     monkeypatch.setenv("KTUI_TEST_SEED", "7")
     assert run(only=shell('test "$KTUI_TEST_SEED" = 7'))[0] == 0

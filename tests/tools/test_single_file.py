@@ -12,6 +12,7 @@ from tests.support.programs.other_python import run_as
 from tools.single_file import add_startup_checks
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("version", "startup", "code", "message"),
     [

@@ -84,6 +84,7 @@ def test_seed_selects_the_contents(topic: TopicSpec) -> None:
     assert values(1) == values(1) != values(2)
 
 
+@pytest.mark.slow
 def test_three_replicas_take_less_than_1_gb_per_hour() -> None:
     def bytes_per_s(topic: TopicSpec) -> float:
         overhead = RECORD_OVERHEAD + (0 if topic.is_batched else BATCH_OVERHEAD)

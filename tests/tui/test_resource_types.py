@@ -68,6 +68,7 @@ def names_in_core_modules() -> dict[str, set[str]]:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("file", "kind"), list(zip(FILES, KINDS, strict=True)), ids=FILES)
 def test_core_modules_do_not_reference_resource_specific_screens_or_commands(
     file: str, kind: ResourceType

@@ -49,6 +49,7 @@ async def test_table_of_a_million_rows_reads_only_the_visible_rows() -> None:
         assert model.row_calls <= 4 * BODY + 4
 
 
+@pytest.mark.slow
 async def test_rows_that_did_not_fit_appear_when_the_table_is_enlarged() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:

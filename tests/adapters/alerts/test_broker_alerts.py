@@ -45,6 +45,7 @@ def test_lagging_broker_raises_one_alert_that_resolves_when_all_its_replicas_are
     assert changes == [(300, "amber broker-catching-up:3"), (960, "resolved broker-catching-up:3")]
 
 
+@pytest.mark.slow
 def test_critical_alert_fires_only_after_writes_have_been_rejected_for_thirty_seconds() -> None:
     assert alerts(60, lambda at: REJECTING) == [(30, "red broker-catching-up:3")]
     assert alerts(200, lambda at: LAGGING if at < 100 else REJECTING) == [(130, "red broker-catching-up:3")]
@@ -63,6 +64,7 @@ def test_critical_alert_for_a_lagging_broker_becomes_a_warning_when_writes_succe
     assert changes[1:] == [(110, "resolved broker-catching-up:3"), (110, "amber broker-catching-up:3")]
 
 
+@pytest.mark.slow
 def test_ordinary_broker_restart_raises_no_alert() -> None:
     assert alerts(600, lambda at: DOWN if 10 <= at < 60 else LAGGING if 60 <= at < 300 else HEALTHY) == []
 
@@ -74,6 +76,7 @@ def test_repeated_short_outages_of_a_broker_raise_a_single_flapping_alert() -> N
     assert changes == [(430, "amber broker-flapping:3"), (1_330, "resolved broker-flapping:3")]
 
 
+@pytest.mark.slow
 def test_broker_cut_off_from_the_quorum_raises_no_second_alert_when_it_is_fenced() -> None:
     faults = (ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW),)
     stale = cluster(with_isr("a"), faults=faults)

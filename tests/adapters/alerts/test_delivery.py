@@ -140,6 +140,7 @@ def test_error_for_an_invalid_webhook_url_does_not_reveal_the_url(url: str) -> N
     assert "s3cret" not in str(raised.value)
 
 
+@pytest.mark.slow
 def test_alert_command_runs_without_a_shell_and_receives_the_alert_as_json_on_stdin(tmp_path: Path) -> None:
     file = tmp_path / "$HOME; told"
     copies = "import sys; open(sys.argv[1], 'w').write(sys.stdin.read())"
@@ -163,6 +164,7 @@ def test_alert_delivery_fails_if_the_alert_command_exits_with_an_error_or_times_
         CommandReceiver("sleep 1000", "-").send([ALERT])
 
 
+@pytest.mark.slow
 async def test_recovered_webhook_receives_each_missed_notification_once_and_in_order(hook: Webhook) -> None:
     scenario = Scenario()
     receiver = web(hook.url)

@@ -44,6 +44,7 @@ def test_parsed_certificate_validity_dates_match_those_from_openssl(path: Path, 
     assert client_certificate_validity(settings) == expected
 
 
+@pytest.mark.slow
 def test_parsing_a_corrupt_certificate_never_raises() -> None:
     """Truncated or altered data gives a validity period or None."""
     whole = ssl.PEM_cert_to_DER_cert(first_certificate(CERTIFICATES[0]))

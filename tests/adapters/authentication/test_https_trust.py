@@ -49,6 +49,7 @@ def _trust_the_authority_as_a_public_ca(monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", str(AUTHORITY))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["SSL", "PLAINTEXT"])
 @pytest.mark.parametrize(
     ("line", "accepting"),

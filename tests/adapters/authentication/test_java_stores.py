@@ -117,6 +117,7 @@ def test_ca_certificate_bundled_with_a_key_in_a_pkcs12_file_is_not_trusted(tmp_p
     assert (trusted.count("BEGIN"), CA in trusted) == (1, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["several.jks", "several.p12"])
 def test_ssl_keystore_alias_overrides_the_automatic_choice_among_several_keys(name: str) -> None:
     stores = (keystore(STORES / name), truststore(STORES / "trust.jks"))
@@ -170,6 +171,7 @@ def test_pkcs12_stores_from_openssl_are_loaded(options: str, password: str, tmp_
     assert loaded.identity.reveal().count("BEGIN CERTIFICATE") == 2
 
 
+@pytest.mark.slow
 def test_ber_encoded_pkcs12_truststore_is_loaded(tmp_path: Path) -> None:
     def as_ber(element: Element) -> bytes:
         if element.children:
@@ -278,6 +280,7 @@ async def test_schema_registry_and_connect_clients_use_the_java_keystores_from_t
         assert await worker.cluster_id() == "id"
 
 
+@pytest.mark.slow
 def test_truststore_for_the_oauth_token_endpoint_is_read_from_the_jaas_options() -> None:
     options = f'ssl.truststore.location="{STORES / "trust.p12"}" ssl.truststore.password="{PASSWORD}"'
     login = parse_security(
@@ -413,6 +416,7 @@ def test_keystore_is_rejected_if_its_total_key_derivation_iterations_exceed_the_
     assert "needs more than 20,000 iterations" in error_of(keystore(file), "ssl.key.password=wrong")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("setting", ["ssl.keystore.password", "ssl.key.password"])
 def test_retrying_a_wrong_keystore_password_returns_the_cached_error(
     setting: str, monkeypatch: pytest.MonkeyPatch

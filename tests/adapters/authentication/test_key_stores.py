@@ -31,6 +31,7 @@ def openssl(*words: str, given: bytes) -> bytes:
     return subprocess.run(["openssl", *words], input=given, capture_output=True, check=True).stdout
 
 
+@pytest.mark.slow
 def test_pem_truststore_is_loaded_regardless_of_encoding_and_line_endings(tmp_path: Path) -> None:
     chance = random.Random(3)
     file = tmp_path / "ca.cer"

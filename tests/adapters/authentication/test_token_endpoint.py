@@ -27,6 +27,7 @@ async def token(endpoint: type[TokenEndpoint], *lines: str) -> str:
     return (await source.token("b1")).reveal()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "setting"),
     [(f' ssl.truststore.type="PEM" ssl.truststore.location="{CA_FILE}"', ""), ("", CA_FILE)],

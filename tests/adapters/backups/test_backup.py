@@ -132,6 +132,7 @@ async def test_backup_is_complete_even_if_compaction_removed_the_last_offsets_of
     assert (files(path), result.path.stat().st_mode & 0o777) == ([path.name], 0o600)
 
 
+@pytest.mark.slow
 async def test_a_failure_to_list_groups_is_recorded_in_the_backup(
     cluster: TwoBrokerCluster, path: Path
 ) -> None:
@@ -139,6 +140,7 @@ async def test_a_failure_to_list_groups_is_recorded_in_the_backup(
     assert len((await take_backup(cluster, path)).header.group_errors) == 2
 
 
+@pytest.mark.slow
 async def test_backup_reports_a_corrupt_batch_as_an_offset_gap(cluster: TwoBrokerCluster, path: Path) -> None:
     batches = cluster.topics["orders"][0].batches
     batches[1] = batches[1]._replace(data=batches[1].data[:-2] + b"x\0")
@@ -147,6 +149,7 @@ async def test_backup_reports_a_corrupt_batch_as_an_offset_gap(cluster: TwoBroke
     assert (await values(result), files(path)) == ([b"a", b"c"], ["orders.gz.incomplete"])
 
 
+@pytest.mark.slow
 async def test_backup_reports_an_offset_gap_if_corruption_sets_the_control_bit_of_a_batch(
     cluster: TwoBrokerCluster, path: Path
 ) -> None:
@@ -158,6 +161,7 @@ async def test_backup_reports_an_offset_gap_if_corruption_sets_the_control_bit_o
     assert [(gap.start, gap.end) for gap in result.trailer.gaps] == [(1, 2)]
 
 
+@pytest.mark.slow
 async def test_backup_omits_aborted_records_and_transaction_markers(
     cluster: TwoBrokerCluster, path: Path
 ) -> None:
@@ -168,6 +172,7 @@ async def test_backup_omits_aborted_records_and_transaction_markers(
     assert (result.is_complete, await values(result)) == (True, [b"a", b"b", b"c"])
 
 
+@pytest.mark.slow
 async def test_backup_waits_for_an_open_transaction_to_commit_and_includes_its_records(
     cluster: TwoBrokerCluster, path: Path
 ) -> None:
@@ -178,6 +183,7 @@ async def test_backup_waits_for_an_open_transaction_to_commit_and_includes_its_r
     assert (result.is_complete, (await values(result))[-1]) == (True, b"d")
 
 
+@pytest.mark.slow
 async def test_backup_fails_before_fetching_if_the_topic_is_larger_than_the_free_disk_space(
     cluster: TwoBrokerCluster, path: Path
 ) -> None:
@@ -209,6 +215,7 @@ async def test_cancelled_backup_leaves_no_file(cluster: TwoBrokerCluster, path: 
     assert (task.cancelled(), files(path)) == (True, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_hard_links", [True, False])
 async def test_backup_fails_instead_of_overwriting_a_file_that_appears_during_the_backup(
     cluster: TwoBrokerCluster, path: Path, monkeypatch: pytest.MonkeyPatch, has_hard_links: bool
@@ -229,6 +236,7 @@ async def test_backup_is_refused_if_the_topic_has_masked_fields(
     assert files(path) == []
 
 
+@pytest.mark.slow
 async def test_backup_fails_if_a_record_exceeds_the_line_size_limit_of_the_file_format(
     cluster: TwoBrokerCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -304,6 +304,7 @@ def test_topic_whose_leader_was_already_lost_in_the_plan_is_deleted(monkeypatch,
     run_virtual(delete(), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("when", ["plan", "backup"])
 async def test_topic_is_kept_if_its_backup_would_lack_the_configs(
     cluster, operator_of, tmp_path, when
@@ -320,6 +321,7 @@ async def test_topic_is_kept_if_its_backup_would_lack_the_configs(
     assert "users" in cluster.topics
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("when", ["plan", "backup"])
 async def test_refusal_names_the_failure_that_left_a_backup_without_configs(
     cluster, operator_of, tmp_path, when

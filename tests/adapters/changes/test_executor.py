@@ -187,6 +187,7 @@ async def test_invalid_or_existing_topic_name_is_refused_during_planning(
     assert cluster.changes == []
 
 
+@pytest.mark.slow
 async def test_assignment_to_an_unknown_broker_is_refused_in_zookeeper_mode(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -274,6 +275,7 @@ async def test_dry_run_returns_the_partition_and_replica_counts_without_creating
     assert audit_lines(paths) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("target", "typed", "guard"),
     [
@@ -357,6 +359,7 @@ async def test_topic_is_deleted_by_id_and_its_definition_is_saved(
     assert result["outcome"] == "done"
 
 
+@pytest.mark.slow
 async def test_topic_recreated_after_planning_is_not_deleted(
     cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths
 ) -> None:
@@ -480,6 +483,7 @@ async def test_address_of_another_cluster_stops_planning_and_is_audited_unless_i
     assert len(audit_lines(paths)) == (not is_dry_run)
 
 
+@pytest.mark.slow
 async def test_final_check_that_reaches_another_cluster_refuses_the_change(cluster, operator_of) -> None:
     with_groups(cluster)
     plan = await operator_of().plan(DeleteRecords("orders", 5))
@@ -516,6 +520,7 @@ async def test_revert_ignores_the_lock_and_is_not_listed_as_running_work(cluster
     assert listed == [[("Sent", True)], []]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("stages", "audited", "words"),
     [
@@ -541,6 +546,7 @@ async def test_interruption_is_audited_by_the_stage_that_was_reached(
     assert words in paths.audit.read_text()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_deleted", [True, False])
 async def test_interrupted_work_on_a_topic_is_forgotten_once_the_topic_is_gone(
     cluster, paths, is_deleted

@@ -217,6 +217,7 @@ def deny(gate: Gate, permissions: Iterable[ResourcePermission]) -> None:
         }
 
 
+@pytest.mark.slow
 @WITH_PERMISSIONS
 async def test_operation_is_refused_if_a_permission_is_known_to_be_missing(gate: Gate) -> None:
     needs = gate.operation.required_permissions((await gate.plan()).change)

@@ -92,6 +92,7 @@ async def test_key_goes_where_the_topic_has_it_after_one_sample(users, place, po
     assert (users.notes, len(users.cluster.fetches)) == ([], len(users.cluster.brokers))
 
 
+@pytest.mark.slow
 async def test_large_records_do_not_leave_the_partitioner_to_one_key_that_fits_by_chance(
     users, monkeypatch
 ) -> None:
@@ -138,6 +139,7 @@ async def test_topic_without_evidence_keeps_murmur2_without_a_note(users, topic)
     assert users.notes == []
 
 
+@pytest.mark.slow
 async def test_unreadable_compacted_topic_gets_a_note_and_fails_only_with_auto(users) -> None:
     users.fill(crc32)
     users.cluster.denied.add("users")
@@ -212,6 +214,7 @@ async def test_number_in_the_input_gets_one_warning_among_binary_keys(
     assert sum("binary" in note for note in users.notes) == warnings
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_keys", [False, True])
 @pytest.mark.parametrize("policy", ["compact", "delete"])
 async def test_tombstone_for_an_unreadable_topic_needs_a_partitioner(users, policy, has_keys) -> None:

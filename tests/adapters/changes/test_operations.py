@@ -369,6 +369,7 @@ async def test_record_deletion_is_refused_if_the_cleanup_policy_is_compact_witho
             await stage.operator.plan(DeleteRecords("orders", 5))
 
 
+@pytest.mark.slow
 async def test_throttle_is_set_before_and_removed_after_a_reassignment(stage: Stage) -> None:
     with_orders(stage.cluster)
     cluster = stage.cluster
@@ -381,6 +382,7 @@ async def test_throttle_is_set_before_and_removed_after_a_reassignment(stage: St
     assert not any(cluster.broker_configs.values())
 
 
+@pytest.mark.slow
 async def test_refused_reassignment_leaves_no_throttle_behind(stage: Stage) -> None:
     with_orders(stage.cluster)
     stage.cluster.reject(ApiKey.ALTER_PARTITION_REASSIGNMENTS, 39, "No.")
@@ -390,6 +392,7 @@ async def test_refused_reassignment_leaves_no_throttle_behind(stage: Stage) -> N
     assert not any(cluster.broker_configs.values())
 
 
+@pytest.mark.slow
 async def test_reassignment_is_reported_as_started_if_ktui_does_not_wait_for_completion(stage: Stage) -> None:
     with_orders(stage.cluster)
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000, waits=False))

@@ -57,6 +57,7 @@ async def test_config_may_change_only_to_the_target(tmp_path: Path, value: str, 
     assert (await refusal(stage, plan), configs["retention.ms"]) == (guard, value if guard else "5000")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("offset", "guard"), [(9, GuardName.OUTDATED), (1, None)])
 async def test_offset_may_move_only_to_the_target(tmp_path: Path, offset: int, guard: object) -> None:
     stage = Stage(tmp_path)
@@ -200,6 +201,7 @@ async def test_only_groups_that_the_plan_named_may_lose_records(
     assert await refusal(stage, plan) == guard
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("start", "guard"), [(7, GuardName.OUTDATED), (6, None)])
 async def test_target_of_a_reset_must_still_exist(tmp_path: Path, start: int, guard: object) -> None:
     stage = Stage(tmp_path)
@@ -294,6 +296,7 @@ async def test_lasting_dispute_has_an_audited_override(tmp_path: Path) -> None:
     assert stage.audited["ignore_disputed_metadata"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("planned", "checked", "guard"),
     [(2, 2, None), (2, None, None), (None, 2, GuardName.OUTDATED), (2, 3, GuardName.OUTDATED)],
@@ -309,6 +312,7 @@ async def test_silent_replica_refuses_a_deletion_unless_the_plan_shows_it(
     assert ("of broker 2" in str(plan.warnings), await refusal(stage, plan)) == (bool(planned), guard)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("checked", "guard"), [({2}, None), ({2, 4}, GuardName.OUTDATED), ((), GuardName.OUTDATED)]
 )
@@ -324,6 +328,7 @@ async def test_fewer_unresponsive_brokers_do_not_refuse_a_deletion(
     assert await refusal(stage, await stage.plan(DeleteTopic("orders"))) == guard
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_listed_later", [True, False])
 async def test_definition_of_a_moving_topic_has_its_target_replicas(tmp_path: Path, is_listed_later) -> None:
     stage = Stage(tmp_path)
@@ -352,6 +357,7 @@ async def test_offline_topic_is_deleted_unless_it_returns_with_records(tmp_path:
     assert "orders" not in stage.cluster.topics
 
 
+@pytest.mark.slow
 async def test_mandatory_fact_of_a_draft_is_verified_without_a_prompt(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     fact = unchanged("size", 1, AsyncMock(return_value=2), "Not deleted")

@@ -251,6 +251,7 @@ def test_operations_that_need_a_typed_name_have_preconditions_and_are_mutated() 
             assert operation.__module__.rpartition(".")[2] in mutated
 
 
+@pytest.mark.slow
 async def test_subclass_can_extend_the_recheck(tmp_path, monkeypatch) -> None:
     class Stricter(type(OPERATIONS_BY_NAME["add-partitions"])):
         async def recheck(self, admin, change) -> None:
@@ -267,11 +268,13 @@ async def test_subclass_can_extend_the_recheck(tmp_path, monkeypatch) -> None:
         await review.confirm()
 
 
+@pytest.mark.slow
 async def test_simulated_cluster_lacks_the_requests_that_its_release_lacks(tmp_path, monkeypatch) -> None:
     with pytest.raises(NotSupportedError):
         await Review("fence-producer", "2.8", tmp_path / "state", monkeypatch).show()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "release", "fact"),
     [

@@ -70,6 +70,7 @@ async def apply(executor, change, on_wait=lambda progress: None, *, is_prompted=
     )
 
 
+@pytest.mark.slow
 async def test_throttled_creation_shows_the_wait_and_is_resent(cluster, operator_of, paths) -> None:
     requests = throttle(cluster, ApiKey.CREATE_TOPICS, {"new": [13]})
     shown = []
@@ -78,6 +79,7 @@ async def test_throttled_creation_shows_the_wait_and_is_resent(cluster, operator
     assert phases(paths) == [("intent", None), ("result", "done")]
 
 
+@pytest.mark.slow
 async def test_throttled_partitions_are_resent(cluster, operator_of) -> None:
     cluster.reject(ApiKey.CREATE_PARTITIONS, THROTTLED)
     await apply(operator_of(), AddPartitions("orders", 5), lambda _: cluster.restore())
@@ -132,6 +134,7 @@ async def test_interrupted_wait_is_audited_as_not_sent(cluster, operator_of, pat
     assert (phases(paths)[-1], "new" in cluster.topics) == (("result", "not sent"), False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("error", [ConnectionLostError, ProtocolError])
 @pytest.mark.parametrize(
     ("api", "change"),
@@ -150,6 +153,7 @@ async def test_failed_recheck_is_audited_as_not_sent(cluster, operator_of, paths
     assert (requests, phases(paths)[-1]) == ([change.name], ("result", "not sent"))
 
 
+@pytest.mark.slow
 async def test_script_notices_a_reassignment_that_starts_during_the_wait(cluster, operator_of) -> None:
     cluster.reject(ApiKey.CREATE_PARTITIONS, THROTTLED)
 

@@ -51,6 +51,7 @@ def cluster() -> SimulatedCluster:
     return cluster
 
 
+@pytest.mark.slow
 async def test_size_limit_adds_no_round_trip_to_a_shorter_retention_time(cluster, paths):
     shorter = {"retention.ms": str(DAY_MS)}
     both = {**shorter, "retention.bytes": "1000000"}
@@ -58,6 +59,7 @@ async def test_size_limit_adds_no_round_trip_to_a_shorter_retention_time(cluster
     assert await round_trips(cluster, AlterConfig(ORDERS, both), paths) == alone
 
 
+@pytest.mark.slow
 async def test_default_that_synonyms_omit_adds_no_round_trip_to_deleting_an_override(cluster, paths):
     cluster.configs["orders"] = {"retention.ms": str(30 * DAY_MS)}
     change = AlterConfig(ORDERS, deletes=("retention.ms",))

@@ -139,6 +139,7 @@ async def test_plan_names_the_replicas_that_lose_their_eligibility(
     assert "orders-0 on broker 3" in plan.warnings[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mode", "isr", "configs", "is_refused"),
     [
@@ -173,6 +174,7 @@ async def test_cancellation_is_refused_if_the_controller_may_elect_a_stale_repli
             await executor.apply(earlier, typed="yes")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mode", "isr", "target", "is_refused"),
     [
@@ -230,6 +232,7 @@ async def test_plan_to_add_partitions_mentions_a_running_reassignment(
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", ["remote.storage.enable", "confluent.tier.enable", "redpanda.remote.write"])
 async def test_deletion_plan_warns_about_tiered_storage_that_is_not_an_override(
     cluster: SimulatedCluster, executor: ChangeExecutor, key: str

@@ -47,6 +47,7 @@ async def test_topic_id_check_passes_without_a_retry_if_all_brokers_report_the_e
     assert await run_check([OLD, OLD, OLD]) == 1
 
 
+@pytest.mark.slow
 async def test_recreated_topic_is_detected_even_if_one_broker_still_reports_the_old_topic_id() -> None:
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await run_check([OLD, NEW, NEW])

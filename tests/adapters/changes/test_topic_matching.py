@@ -121,6 +121,7 @@ def test_long_runs_of_topics_are_shortened_without_hiding_a_gap() -> None:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_recreated", [False, True])
 async def test_each_batch_of_a_config_change_is_checked_again(
     stage: Stage, monkeypatch, is_recreated

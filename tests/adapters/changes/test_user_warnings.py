@@ -82,6 +82,7 @@ def stage(cluster: SimulatedCluster, operator_of: Make, monkeypatch: pytest.Monk
     return made
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change).__name__)
 async def test_plan_does_not_mention_mirror_maker_or_streams_if_they_use_only_other_topics(
     stage: Stage, change: Change
@@ -120,6 +121,7 @@ async def test_deletion_plan_ignores_a_mirror_maker_offset_sync_beyond_the_log_e
     assert "Up to 10 records may not" in await stage.warnings(DeleteTopic("orders"))
 
 
+@pytest.mark.slow
 async def test_deletion_plan_recognizes_a_mirror_maker_offsets_topic_by_its_records(
     stage: Stage,
 ) -> None:
@@ -218,6 +220,7 @@ def worker(stage: Stage) -> Iterator[StubWorker]:
         yield stub
 
 
+@pytest.mark.slow
 async def test_topic_deletion_plan_lists_the_connectors_that_use_the_topic(
     stage: Stage, worker: StubWorker
 ) -> None:

@@ -134,6 +134,7 @@ def test_producer_treats_a_duplicate_sequence_number_as_an_acknowledgement(clust
     assert writer.landed == {0: ProduceResult(1, None, None)}
 
 
+@pytest.mark.slow
 def test_producer_reports_an_unknown_outcome_after_lost_responses(cluster: Cluster) -> None:
     cluster.kafka.disconnects_after.add(ApiKey.PRODUCE)
     with pytest.raises(UnknownOutcomeError, match=r"closed the connection.*may or may not have been stored"):
@@ -142,6 +143,7 @@ def test_producer_reports_an_unknown_outcome_after_lost_responses(cluster: Clust
     assert len(cluster.batches) > 1
 
 
+@pytest.mark.slow
 def test_producer_reports_an_unknown_outcome_if_the_retry_after_a_timeout_is_rejected(
     cluster: Cluster,
 ) -> None:

@@ -166,6 +166,7 @@ def test_every_classifier_follows_the_definitions(settings) -> None:
             )
 
 
+@pytest.mark.slow
 @EVERY_MIN_ISR
 @pytest.mark.parametrize("healthy", [0, 20, 1_500])
 def test_batches_and_totals_match_a_recount(settings, healthy) -> None:

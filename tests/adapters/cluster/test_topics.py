@@ -13,6 +13,7 @@ def many(count: int, partitions: int = 3) -> TopicMap:
     return TopicMap.of(topic(f"t{i:06}", partitions) for i in range(count))
 
 
+@pytest.mark.slow
 def test_partition_list_row_number_maps_to_a_topic_partition_and_back() -> None:
     topics = TopicMap.of(topic(f"t{i:04}", i % 5) for i in range(1000))
     rows = [(t.name, index) for t in topics for index in range(t.partition_count)]
@@ -25,6 +26,7 @@ def test_partition_list_row_number_maps_to_a_topic_partition_and_back() -> None:
     assert topics.row_of("absent") is None
 
 
+@pytest.mark.slow
 def test_topic_map_finds_topics_by_name_and_by_position() -> None:
     topics = many(1000)
     assert topics.topic_at(999).name == "t000999"

@@ -30,6 +30,7 @@ def test_non_matching_topic_name_does_not_cause_catastrophic_backtracking() -> N
     assert not pattern.matches("a_name_of_more_than_forty_letters_that_does_not_fit")
 
 
+@pytest.mark.slow
 def test_connector_topics_regex_matches_nothing_after_one_match_times_out() -> None:
     pattern = TopicPattern("(a|a)+-events")
     assert pattern.matches("a-events")

@@ -161,6 +161,7 @@ def test_numbers_and_ids_in_an_error_message_are_replaced_with_placeholders(
     assert normalize_error_message(message) == without
 
 
+@pytest.mark.slow
 def test_arbitrary_dead_letter_headers_cause_no_error_and_no_negative_offset() -> None:
     chance = random.Random(1)
     names = [name for one in CONVENTIONS for name in (one.sign, *one.origin, *one.message, "ktui-sent-back")]

@@ -115,6 +115,7 @@ def test_constant_time_lag_never_uses_up_an_allowance() -> None:
     assert counts == [1, 0]
 
 
+@pytest.mark.slow
 def test_job_that_has_just_left_has_no_catch_up_time_and_ranks_above_abandoned_groups(monkeypatch) -> None:
     group = WatchedGroup(
         monkeypatch, lambda at: end_at(5 * min(at, 100) - 600), lambda at: ("m",) * (at < 100)

@@ -85,6 +85,7 @@ async def test_listing_waits_for_the_coordinator_with_probes_alone(
     assert cluster.count(ApiKey.LIST_GROUPS) <= 7
 
 
+@pytest.mark.slow
 @both_reads
 async def test_listing_waits_for_a_coordinator_that_says_that_it_is_loading(
     cluster: SimulatedCluster, read: Read
@@ -213,6 +214,7 @@ async def test_unreadable_metadata_is_a_gap(cluster: SimulatedCluster) -> None:
     assert (GROUP in listed.groups, [gap.where for gap in listed.gaps]) == (True, [OFFSETS])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_loaded", [False, True])
 async def test_plans_know_whether_they_have_seen_every_group(
     cluster: SimulatedCluster, is_loaded: bool
@@ -235,6 +237,7 @@ async def test_scan_of_many_topics_does_not_name_them_for_every_group(cluster, m
     assert (GROUP in scan.reports, list(scan.gaps())) == (True, [])
 
 
+@pytest.mark.slow
 async def test_group_of_a_loading_coordinator_is_neither_missing_nor_new(cluster: SimulatedCluster) -> None:
     leader = cluster.unload(GROUP)
     for fetch in (coordinators.fetch_group_or_new, coordinators.require_group):

@@ -16,6 +16,7 @@ from tests.adapters.groups.causes.fact_builders import NOW
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ahead_s", [600, 86_400])
 def test_time_lag_is_the_observed_waiting_time_if_record_timestamps_are_in_the_future(
     monkeypatch: pytest.MonkeyPatch, ahead_s: int

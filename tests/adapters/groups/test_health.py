@@ -16,6 +16,7 @@ def every_five(at: float) -> int:
     return end_at(at // 5 * 5)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("phase", PHASES)
 def test_group_that_stops_committing_is_reported_as_stuck_within_two_minutes(
     monkeypatch: pytest.MonkeyPatch, phase: float
@@ -49,6 +50,7 @@ def test_stall_duration_is_reset_when_a_stuck_group_skips_a_record(
     assert (problem.kind, problem.since) == (ProblemKind.GROUP_STUCK, pytest.approx(100_200, abs=21))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("phase", PHASES)
 def test_stuck_group_that_resumes_consuming_is_healthy(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) if at < 600 else every_five(at))
@@ -86,6 +88,7 @@ def test_death_of_a_member_is_not_a_problem_if_another_member_takes_over(
     assert not any(problems for _, problems in group.watch(900.0, phase))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("phase", PHASES)
 def test_group_that_commits_every_50_seconds_is_not_reported_as_a_problem(
     monkeypatch: pytest.MonkeyPatch, phase: float

@@ -141,6 +141,7 @@ async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
         await until(lambda: len(watch.view.details) == 4 and not watch.view.faults)
 
 
+@pytest.mark.slow
 async def test_group_keeps_its_last_known_lag_after_a_not_coordinator_error() -> None:
     coordinator = Coordinator(["g"])
     async with watching(coordinator) as watch:
@@ -232,6 +233,7 @@ async def test_stalled_off_screen_group_is_described_only_if_it_has_members(
         await until(lambda: "new" in watch.view.details)
 
 
+@pytest.mark.slow
 async def test_lag_is_unknown_while_a_leader_returns_no_end_offsets(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -283,6 +285,7 @@ async def test_group_reader_returns_the_groups_of_all_reachable_coordinators_and
         await pool.close()
 
 
+@pytest.mark.slow
 async def test_time_lag_is_read_only_for_the_groups_with_the_most_lag(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

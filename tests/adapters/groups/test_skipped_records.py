@@ -34,6 +34,7 @@ def trailing(
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("later_lag_s", [210, 0], ids=["earliest", "latest"])
 @pytest.mark.parametrize("members", [("m",), ()])
 def test_loss_is_listed_for_fifteen_minutes_and_is_saved(monkeypatch, later_lag_s: int, members) -> None:

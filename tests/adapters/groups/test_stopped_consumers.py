@@ -77,6 +77,7 @@ def test_hung_consumer_stays_critical_when_the_poll_limit_removes_it(monkeypatch
         assert at < 320 or [one.severity for one in problems] == [Severity.RED], at
 
 
+@pytest.mark.slow
 def test_stall_of_a_killed_consumer_ends_when_its_session_expires(monkeypatch) -> None:
     group = WatchedGroup(
         monkeypatch, lambda at: end_at(min(at, 200)), lambda at: ("m",) if at < 285 else (), has_log=True

@@ -107,6 +107,7 @@ async def test_unread_record_timestamps_are_read_from_legacy_message_formats() -
     assert await times(Leader({0: log}), (0, 1)) == {(0, 1): 200}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("size", "requests"), [(10, [40]), (16_000, [40, 39]), (50_000, [40, 39] + [1] * 38)]
 )

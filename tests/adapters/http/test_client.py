@@ -88,6 +88,7 @@ def client_with_login(server):
     return HttpClient(parse_web_address(f"http://ann:secret@127.0.0.1:{server.port}", ""), 20)
 
 
+@pytest.mark.slow
 async def test_metrics_certificate_is_verified_with_the_kafka_client_truststore(tmp_path):
     config = tmp_path / "client.properties"
     config.write_text(f"ssl.truststore.location={CERTIFICATES / 'authority.pem'}")
@@ -121,6 +122,7 @@ def test_nothing_follows_a_redirect_to_another_server(location):
         assert (server.requests, other.requests) == (["GET /old"], [])
 
 
+@pytest.mark.slow
 def test_redirect_may_lead_to_https_on_the_same_host_but_not_back(monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", str(CERTIFICATES / "authority.pem"))
     with serving() as plain, serving(server_tls()) as secure:

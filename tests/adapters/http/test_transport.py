@@ -155,6 +155,7 @@ def test_http_proxy_variable_applies_with_its_credentials(server, monkeypatch, p
     )
 
 
+@pytest.mark.slow
 def test_https_proxy_variable_applies_and_the_server_does_not_get_its_credentials(monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", str(CERTIFICATES / "authority.pem"))
     with serving(server_tls()) as server, HttpConnect(wants_login=True) as proxy:

@@ -307,6 +307,7 @@ def test_doctor_fails_for_each_swapped_address(cluster: Proxied) -> None:
     )
 
 
+@pytest.mark.slow
 def test_doctor_prints_one_valid_profile_for_all_unreachable_brokers(cluster: Proxied) -> None:
     cluster.nameless = {2, 3}
     _, lines = cluster.doctor()

@@ -68,6 +68,7 @@ def test_task_submitted_to_a_stopped_cluster_monitor_fails(feed: Feed) -> None:
         feed.submit(name_of).result(20)
 
 
+@pytest.mark.slow
 def test_cluster_monitor_publishes_its_state_to_a_subscriber_that_attaches_late(feed: Feed) -> None:
     feed.begin()
     with pytest.raises(LookupError):

@@ -26,6 +26,8 @@ from tests.support.network.non_kafka_servers import black_hole, closed_port
 from tests.support.network.switchable_forward import SwitchableForward
 from tests.support.patience import PATIENCE_S
 
+pytestmark = pytest.mark.slow
+
 ID_REQUESTS = {ApiKey.API_VERSIONS, ApiKey.METADATA}
 
 
@@ -56,7 +58,6 @@ def forward(ours: Foreign) -> Iterator[SwitchableForward]:
         yield made
 
 
-@pytest.mark.slow
 async def test_cli_fails_if_an_advertised_broker_address_belongs_to_another_cluster(
     ours: Foreign, other: Foreign
 ) -> None:
@@ -78,7 +79,6 @@ async def test_cli_fails_if_the_bootstrap_servers_belong_to_different_clusters(
             await cluster.snapshot()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_first", [True, False])
 async def test_cli_does_not_wait_for_an_unresponsive_bootstrap_server_if_another_responds(
     ours: Foreign, monkeypatch: pytest.MonkeyPatch, is_first: bool
@@ -91,7 +91,6 @@ async def test_cli_does_not_wait_for_an_unresponsive_bootstrap_server_if_another
             assert not (await cluster.snapshot()).is_partial
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_advertised", [True, False])
 async def test_topic_creation_is_refused_and_audited_if_one_address_belongs_to_another_cluster(
     ours: Foreign, other: Foreign, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_advertised: bool
@@ -120,7 +119,6 @@ async def test_doctor_reports_an_address_that_belongs_to_another_cluster(
     assert str(failed.mismatch) == f"{other.address} belongs to cluster B, not A"
 
 
-@pytest.mark.slow
 def test_cluster_id_mismatch_is_a_critical_problem_until_the_address_is_corrected(
     ours: Foreign, other: Foreign, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -136,7 +134,6 @@ def test_cluster_id_mismatch_is_a_critical_problem_until_the_address_is_correcte
             live.wait(lambda snapshot: all(f.what != "cluster mismatch" for f in snapshot.faults))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("expected", [None, "A"])
 def test_console_can_switch_to_a_recreated_cluster_unless_a_cluster_id_is_configured(
     forward: SwitchableForward, other: Foreign, expected: str | None
@@ -153,7 +150,6 @@ def test_console_can_switch_to_a_recreated_cluster_unless_a_cluster_id_is_config
             live.wait(lambda snapshot: snapshot.cluster_id == "B" and not snapshot.reaches_other_cluster)
 
 
-@pytest.mark.slow
 async def test_connection_can_opt_in_to_switching_automatically_to_a_recreated_cluster(
     forward: SwitchableForward, other: Foreign
 ) -> None:
@@ -168,7 +164,6 @@ async def test_connection_can_opt_in_to_switching_automatically_to_a_recreated_c
         assert tail.identity.cluster_id == "A"
 
 
-@pytest.mark.slow
 async def test_connection_does_not_fail_over_to_a_bootstrap_server_of_another_cluster(
     forward: SwitchableForward, other: Foreign
 ) -> None:

@@ -23,6 +23,7 @@ def events_of_type(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:
     return [event for event in events if isinstance(event, kind)]
 
 
+@pytest.mark.slow
 async def test_loading_a_short_metadata_log_publishes_all_topics_and_the_controller() -> None:
     following = Following(sample_log_batches())
     await following.load()

@@ -45,6 +45,7 @@ def reported_names(made: Running) -> list[str]:
     return [each.name for event in made.events if isinstance(event, TopicsReplaced) for each in event.topics]
 
 
+@pytest.mark.slow
 def test_brokers_are_polled_until_a_backlog_has_arrived_and_a_prompt_response_follows(
     downloads_s: list[float], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -61,6 +61,7 @@ async def test_metadata_log_is_followed_once_the_controllers_become_reachable() 
         await until(lambda: made.health_hint.is_live and made.fault() is None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("delay_s", "falls_back"), [(0, False), (2, False), (6, True)])
 def test_brokers_are_polled_only_until_a_late_controller_responds(
     monkeypatch: Any, delay_s: float, falls_back: bool

@@ -237,6 +237,7 @@ async def test_old_metrics_page_is_discarded_if_rendering_a_new_one_fails(
     assert not exporter.page
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("block_bytes", [1, 300, 10**6])
 async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_page(
     monkeypatch: pytest.MonkeyPatch, block_bytes: int

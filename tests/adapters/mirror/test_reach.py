@@ -50,6 +50,7 @@ class Logs:
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_recreated", [False, True])
 async def test_group_has_no_shortfall_exactly_if_it_would_receive_its_next_record(is_recreated):
     for seed in range(200):

@@ -8,6 +8,7 @@ import pytest
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError, safe_search
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expression", "text"),
     [("(a|aa)+$", "a" * 30_000 + "b"), ("(.*a){12}b", "a" * 3_000), ("(?:x+x+)+y", "x" * 30_000)],

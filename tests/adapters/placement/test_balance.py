@@ -203,6 +203,7 @@ def test_balance_planner_moves_only_healthy_partitions(state: PartitionState) ->
     assert plan.notes == (f"The plan leaves out 1 partition: 1 {state.value}.",)
 
 
+@pytest.mark.slow
 def test_balance_plan_allows_for_disk_space_taken_by_other_data_and_incoming_replicas() -> None:
     layout = parse("10@1 " * 6, 2)
     assert after_bytes(plan_balance(with_broker(layout, 2, stored_bytes=40), EVEN)) == [50, 50]

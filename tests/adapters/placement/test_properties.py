@@ -38,6 +38,7 @@ def check_safety(layout: ClusterLayout, plan: PlacementPlan, limit: float) -> No
         assert not received[usage.broker] or usage.peak_bytes <= limit * (usage.capacity_bytes or 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_balance_plan_respects_the_disk_limit_and_rack_awareness_when_disks_are_nearly_full(
     seed: int,

@@ -48,6 +48,7 @@ async def test_console_header_shows_an_unreachable_advertised_address(server: Fo
     assert snapshot.topics.health.offline == 0, "other clients may well be served"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("error_class", "kind", "action"),
     [

@@ -85,6 +85,7 @@ async def test_broker_is_not_blamed_for_a_connection_attempt_from_a_network_outa
         assert node.keys().count(AUTHENTICATE) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [1, 3])
 async def test_hung_authentication_is_not_reported_as_a_cluster_outage(
     monkeypatch: pytest.MonkeyPatch, count: int

@@ -51,6 +51,7 @@ async def test_eligible_leaders_are_requested_only_for_offline_topics_on_kraft(
     assert not stage.requests
 
 
+@pytest.mark.slow
 async def test_eligible_leaders_in_a_large_outage_are_requested_one_page_per_poll(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

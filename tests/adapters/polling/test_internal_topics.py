@@ -40,6 +40,7 @@ def target_of(server: Foreign) -> ConnectionConfig:
     return ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PATIENCE_S)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("factor", "error", "is_problem"),
     [

@@ -43,6 +43,7 @@ def test_topic_is_dropped_from_the_busiest_topics_after_its_rate_becomes_unknown
         assert second < 3 or names == (["gone", "here"] if second < 16 else ["here"])
 
 
+@pytest.mark.slow
 def test_topic_that_stops_is_listed_last_with_a_rate_of_zero_for_a_while() -> None:
     cluster = Cluster(topic("stops"), topic("stays"))
     listed = {}

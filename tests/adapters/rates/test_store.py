@@ -226,6 +226,7 @@ def test_partition_rate_history_is_kept_only_for_selected_topics() -> None:
     assert cluster.tick({"t": [80, 240]}).per_s(("t", 0)) is None
 
 
+@pytest.mark.slow
 def test_at_most_5000_partitions_have_a_rate_history() -> None:
     cluster = Cluster(topic("a", (1,) * 3000), topic("b", (1,) * 3000))
     cluster.store.partitions.select_topics([("a", 3000), ("b", 3000)], [("on screen", 10)])

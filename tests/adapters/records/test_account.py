@@ -86,6 +86,7 @@ def summary(view: TailSnapshot) -> tuple[bool, list[tuple[str, list[int]]]]:
     return document["complete"], [(gap["kind"], gap["partitions"]) for gap in document["gaps"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", FAULTS)
 @pytest.mark.parametrize("query", [RecordQuery(), COUNT], ids=["search", "count"])
 @pytest.mark.parametrize("topics", ["t", "t*"])
@@ -99,6 +100,7 @@ def test_unreadable_partition_is_reported_and_makes_a_search_or_count_incomplete
     assert view.topics_without_matches == ()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", FAULTS)
 @pytest.mark.parametrize("text", ["", "key=k"])
 def test_tail_with_no_records_to_show_names_the_partition_that_could_not_be_read(
@@ -108,6 +110,7 @@ def test_tail_with_no_records_to_show_names_the_partition_that_could_not_be_read
     assert "partition 1" in empty_list_message(view, "b").lower()
 
 
+@pytest.mark.slow
 def test_reading_a_healthy_topic_gives_a_complete_result(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = cluster_with(lambda _: None)
     for view in (read(cluster, SEARCH, monkeypatch), follow(cluster, SEARCH, monkeypatch)):
@@ -130,6 +133,7 @@ def test_search_summary_says_one_of_two_partitions_was_read_if_the_other_is_offl
     assert "1 of 2 partitions" in tail_summary(view, StopReason.FAILED)
 
 
+@pytest.mark.slow
 def test_search_is_incomplete_while_one_of_its_topics_is_unread(monkeypatch: pytest.MonkeyPatch) -> None:
     healthy = follow(cluster_with(lambda _: None), SEARCH, monkeypatch)
     pending = TailSnapshot(replace(healthy.spec, topic="u"))
@@ -145,6 +149,7 @@ def test_tail_summary_reports_both_a_denied_read_and_an_offline_partition(
     assert summary(follow(cluster, SEARCH, monkeypatch)) == (False, [("unavailable", [1]), ("failed", [])])
 
 
+@pytest.mark.slow
 def test_undecodable_records_make_a_tail_incomplete_only_while_a_field_filter_is_set(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -169,6 +174,7 @@ def test_stopping_at_max_records_makes_a_record_count_incomplete_but_leaves_a_se
     assert not read(cluster, replace(SEARCH, max_records=1, query=COUNT), monkeypatch).is_complete
 
 
+@pytest.mark.slow
 def test_count_that_stops_at_max_records_names_the_unread_partition(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = cluster_with(lambda log: [log.append([(b"k", bytes(500_000))]) for _ in range(10)])
     view = read(cluster, replace(SEARCH, max_records=1, query=COUNT), monkeypatch)
@@ -251,6 +257,7 @@ def test_tail_summary_counts_the_matches_older_than_the_start_time(
     assert count["older_than_start"] == older
 
 
+@pytest.mark.slow
 def test_count_of_matches_older_than_the_start_time_is_updated_when_the_filter_changes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

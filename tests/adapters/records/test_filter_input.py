@@ -241,6 +241,7 @@ def random_filter(chance: random.Random, depth: int) -> tuple[str, bool]:
     return f"({left}{chance.choice([' ', ' and ', ' AND ', '&&'])}{right})", holds and holds_too
 
 
+@pytest.mark.slow
 def test_random_boolean_filter_expressions_evaluate_to_their_known_truth_values() -> None:
     chance = random.Random(5)
     one = record(key=b"k", value=b'{"n": 5, "s": "x y"}')

@@ -173,6 +173,7 @@ async def count_polls(checker: StopCheck, brokers: FakeBrokers) -> int:
     return brokers.received.count((1, ApiKey.METADATA))
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_check_polls_once_instead_of_twice_after_a_recent_successful_check(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -116,6 +116,7 @@ def test_compatibility_check_for_a_new_subject_only_requires_a_valid_schema() ->
             check_schema(stub, record())
 
 
+@pytest.mark.slow
 def test_invalid_avro_is_rejected_even_if_the_registry_accepts_it() -> None:
     with StatefulRegistry(LIVING_APICURIO) as server:
         server.add("orders-value", record())
@@ -163,6 +164,7 @@ def test_schema_reference_is_parsed_with_or_without_a_version() -> None:
                 parse_references(registry, [invalid])
 
 
+@pytest.mark.slow
 def test_protobuf_incompatibility_is_explained_by_a_field_diff_if_the_registry_gives_no_reason() -> None:
     old, new = (f'syntax = "proto3"; message Order {{ {kind} id = 1; }}' for kind in ("string", "int64"))
     uses = [{"name": "item.proto", "subject": "item", "version": 3}]

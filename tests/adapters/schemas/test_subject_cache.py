@@ -30,6 +30,7 @@ class Reader:
             await self._changed.wait()
 
 
+@pytest.mark.slow
 async def test_failed_schema_registry_refresh_keeps_the_cached_subjects() -> None:
     now = [0.0]
     with StubRegistry() as stub:

@@ -31,6 +31,7 @@ def test_opened_prefix_is_grouped_by_its_next_word() -> None:
     assert [group.label for group in group_by_prefix(["a.b.1", "a.b.2", "a.c"], "a.")] == ["a.b.", "a.c"]
 
 
+@pytest.mark.slow
 def test_every_topic_is_in_one_group_which_has_all_topics_with_its_prefix() -> None:
     chance = random.Random(1)
     for _ in range(200):

@@ -124,6 +124,7 @@ async def verdict(*brokers: Broker) -> TransactionVerdict | None:
     return (await diagnose(dict(enumerate(brokers, 1)), [producer])).verdicts.get(producer.key)
 
 
+@pytest.mark.slow
 async def test_transaction_is_hanging_if_no_coordinator_knows_its_producer() -> None:
     hanging = TransactionVerdict(TransactionStatus.HANGING)
     assert await verdict(Broker(), Broker()) == hanging
@@ -132,10 +133,12 @@ async def test_transaction_is_hanging_if_no_coordinator_knows_its_producer() -> 
     )
 
 
+@pytest.mark.slow
 async def test_transaction_that_ends_during_the_check_gets_no_hanging_diagnosis() -> None:
     assert await verdict(Broker(open_offset=40), Broker()) is None
 
 
+@pytest.mark.slow
 async def test_transaction_status_is_unknown_if_the_producer_writes_during_the_check() -> None:
     """It may have added the partition to a live transaction, which a marker would abort too."""
     found = await verdict(Broker(last_sequence=3), Broker())

@@ -79,6 +79,7 @@ class Scanner:
         return causes.is_confirmed_recovered(ProblemKind.HANGING_TRANSACTION, name, self.state, 3_600)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pace", [0.25, 1.0])
 def test_transaction_poller_sends_each_broker_two_requests_per_minute_when_nothing_is_stalled(
     monkeypatch: pytest.MonkeyPatch, pace: float
@@ -169,6 +170,7 @@ async def test_open_transaction_is_reported_as_hanging_only_after_two_scans_find
     assert (problem.subject.start_offset, problem.impact.held_back, problem.is_at_least) == (35, 5, False)
 
 
+@pytest.mark.slow
 async def test_hanging_transaction_alert_resolves_only_after_a_scan_confirms_the_transaction_ended() -> None:
     scanner = Scanner()
     assert not scanner.has_recovered("orders")
@@ -215,6 +217,7 @@ async def test_open_transaction_is_a_problem_after_twenty_minutes_if_describe_pr
     assert "needs Read on topic orders" in (scanner.state.problems.of(*TRANSACTION_KINDS)[0].reason or "")
 
 
+@pytest.mark.slow
 async def test_hanging_transactions_beyond_the_partition_limit_are_summarized_in_one_problem() -> None:
     scanner = Scanner(snapshot_of(150))
     scanner.cluster.set_open_transactions({("orders", index, 7): 12 for index in range(150)})

@@ -77,6 +77,7 @@ async def test_a_broker_name_is_resolved_at_the_far_end_of_the_tunnel(via: str) 
         connection.abort()
 
 
+@pytest.mark.slow
 async def test_tls_through_a_tunnel_verifies_the_broker_hostname(via: str) -> None:
     stub = Stub(tls=server(), responses={METADATA: b"\0answer"})
     security = Security(via=parse_via(via))
@@ -221,6 +222,7 @@ class Counters(QuietHandler):
         self.wfile.write(STRIMZI.encode())
 
 
+@pytest.mark.slow
 async def test_metrics_requests_go_through_the_tunnel_even_if_http_proxy_is_set(
     via: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -73,6 +73,7 @@ def test_login_counts_toward_the_retry_limit_if_the_watcher_is_killed_before_the
         assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if has_response else (2, 600))
 
 
+@pytest.mark.slow
 def test_login_does_not_count_toward_the_retry_limit_if_no_broker_was_reached(
     memory: WatchStateStore,
 ) -> None:
@@ -95,6 +96,7 @@ def test_login_counts_toward_the_retry_limit_if_any_broker_may_have_received_the
     assert failed_before_authentication(AllAddressesFailedError(failures)) is (step is ConnectStep.TLS)
 
 
+@pytest.mark.slow
 def test_restarted_watcher_does_not_resend_credentials_that_a_connect_worker_rejected(
     memory: WatchStateStore, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -110,6 +110,7 @@ def test_new_member_may_work_through_one_backlog_after_another(tmp_path, members
     assert [page.key for page in pages] == keys
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("ignored", "notes"), [("group-behind:g", 0), ("group-behind:h", 1)])
 def test_ignoring_the_lag_of_a_group_covers_its_dropped_topics(tmp_path, ignored, notes) -> None:
     commits = {("old", 0): [(0, 0)], ("t", 0): BUSY}

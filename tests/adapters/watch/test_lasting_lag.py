@@ -20,6 +20,7 @@ def lagging(behind_s: float, stalled_s: float, *problems: Problem) -> ClusterSta
     return replace(with_problems(*problems), groups=view(listed("g"), details={"g": detail("g", dipped)}))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [ProblemKind.GROUP_BEHIND, ProblemKind.GROUP_STUCK])
 def test_alert_resolves_only_after_a_lasting_recovery(kind: ProblemKind) -> None:
     problem = Problem(kind, ProblemSubject(group="g"), Severity.AMBER)

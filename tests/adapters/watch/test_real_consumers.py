@@ -107,6 +107,7 @@ CAUSES: Final = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WANTED)
 def test_group_why_tells_the_story_of_the_page(name: str) -> None:
     kind, severity, minutes = WANTED[name]
@@ -260,6 +261,7 @@ def test_new_console_is_not_all_clear_about_a_stuck_group(tmp_path: Path, at: in
         assert state.problems.counted_problems or name in no_problems_message(state.snapshot, state.problems)
 
 
+@pytest.mark.slow
 def test_group_that_reads_one_partition_after_another_is_not_said_to_have_stopped(tmp_path: Path) -> None:
     _, state = replay(RecordedCluster("new-group"), NO_LIMITS, tmp_path, WatcherRun(500, 530, 5, True))
 

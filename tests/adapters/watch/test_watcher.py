@@ -121,6 +121,7 @@ def test_critical_alert_is_sent_individually_even_if_warnings_have_reached_the_a
         assert rows(watcher.show(stuck([60, 51], range(51)), 400)) == ["firing red group-stuck:g51"]
 
 
+@pytest.mark.slow
 def test_warning_escalates_to_critical_even_if_the_limit_of_critical_alerts_is_reached() -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(stuck(amber=[60]), 400)
@@ -155,6 +156,7 @@ def test_restarted_watcher_does_not_downgrade_a_connector_alert_while_group_lag_
     assert rows(news) == ["resolved red task-failed:s3", "firing amber task-failed:s3"]
 
 
+@pytest.mark.slow
 async def test_delivered_alerts_are_not_sent_again_after_the_watcher_crashes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

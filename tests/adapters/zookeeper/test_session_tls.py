@@ -58,6 +58,7 @@ async def failure(server: FakeServer, config: ZkConfig, timeout_s: float = 5) ->
     return caught.value
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wants_client", [False, True])
 async def test_zookeeper_tls_connects_to_a_trusted_server_with_or_without_a_client_certificate(
     wants_client: bool,

@@ -103,6 +103,7 @@ def test_terminal_hangup_removes_partial_files_and_logs_running_operations_as_in
     check_what_remains(tmp_path)
 
 
+@pytest.mark.slow
 async def test_reminder_about_an_interrupted_restore_is_cleared_when_the_topic_is_deleted(
     tmp_path: Path,
 ) -> None:

@@ -117,6 +117,7 @@ async def test_describing_partitions_raises_not_supported_error_if_the_server_la
                 await describe_topic_partitions(link, TOPIC)
 
 
+@pytest.mark.slow
 @each_way
 async def test_doctor_reaches_every_broker_when_all_share_one_address(how: int | None) -> None:
     with refusing(how) as server:

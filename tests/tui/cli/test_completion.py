@@ -24,6 +24,7 @@ from tests.support.programs.terminal import Terminal
 from tests.tui.cli.ktui_runner import ktui
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
 def test_completion_script_is_valid_for_its_shell(shell: str) -> None:
     done = ktui("completion", shell)

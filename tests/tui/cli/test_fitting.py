@@ -81,6 +81,7 @@ def test_one_long_name_moves_only_its_own_row():
     assert [len(line.split()) for line in lines] == [2, 2, 2, 2, 2, 1, 1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "form", ["To see why, run {}. Then try it again.", "Check the result (see `{}`) first"]
 )

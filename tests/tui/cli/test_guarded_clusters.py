@@ -96,6 +96,7 @@ def test_cluster_is_recognized_by_its_id_or_else_its_address(profile, options, c
     assert bool(recognize(target_with(profile, "", **options), cluster_id)) is is_recognized
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("profiles", "options", "guards"),
     [
@@ -169,6 +170,7 @@ def test_named_profile_keeps_its_own_rules_whatever_the_cluster_advertises():
     assert not recognize(target, "cluster-a")
 
 
+@pytest.mark.slow
 async def test_first_connection_to_another_broker_is_guarded(tmp_path):
     config_path().write_text(
         f'[profiles.prod]\nbootstrap_servers = "{address_of(1)}"\n{PRODUCTION}{PROTECTED}'

@@ -134,6 +134,7 @@ def test_topic_command_prints_its_help_if_no_subcommand_is_given() -> None:
     assert "\nCommands:\n  list " in done.stderr
 
 
+@pytest.mark.slow
 def test_the_man_page_shows_every_example() -> None:
     page = manual.page().replace("\\(aq", "'")
     assert all(manual.escaped(line) in page for lines in EXAMPLES.values() for line in lines)

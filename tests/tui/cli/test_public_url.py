@@ -69,6 +69,7 @@ async def test_server_starts_with_one_line_that_has_its_url_and_no_command_or_gi
     assert ("https://tools.example/kafka/" in line, "hunter2" in line, TOKEN in line) == (True, False, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("prefix", ["/kafka", ""])
 async def test_page_works_whether_the_proxy_keeps_or_removes_the_prefix(proxied, prefix, monkeypatch):
     from textual_serve.app_service import AppService

@@ -150,6 +150,7 @@ def test_topic_describe_takes_eight_round_trips_if_there_are_many_consumer_group
     assert ([user["name"] for user in topic["users"]], result) == ([GROUP], (0, 8))
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("one_input_line")
 def test_produce_takes_seven_round_trips(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
@@ -221,6 +222,7 @@ def test_group_list_reads_all_batches_of_a_coordinator_in_one_round_trip(
     assert [round(each.sent_at) for each in cluster.requests if each.api == "OffsetFetch"] == [6, 6, 6]
 
 
+@pytest.mark.slow
 def test_group_describe_takes_seven_round_trips_and_reads_commits_then_ends_then_records(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -95,6 +95,7 @@ def served() -> Iterator[tuple[str, int]]:
         yield page
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", ["_make_app", "_process_messages", "handle_index", "handle_websocket"])
 def test_serve_refuses_to_start_if_textual_serve_lacks_a_method_that_ktui_overrides(
     part: str, monkeypatch: pytest.MonkeyPatch

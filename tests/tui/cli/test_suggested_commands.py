@@ -82,6 +82,7 @@ def test_commands_of_problems_name_their_cluster_beside_the_released_field(optio
     assert {option_of(command, option) for command in commands} == {value}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("option", "value"), [*TARGETS][:2])
 @pytest.mark.parametrize("name", EXAMPLES)
 async def test_commands_of_plans_and_outcomes_name_their_cluster(name, option, value, tmp_path):
@@ -95,6 +96,7 @@ async def test_commands_of_plans_and_outcomes_name_their_cluster(name, option, v
     assert [words for prose, _, _ in parts for words in complete_commands(prose)] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("servers", [(ADDRESS,), ()], ids=["with-brokers", "alone"])
 @pytest.mark.parametrize("name", EXAMPLES)
 async def test_commands_of_plans_and_outcomes_keep_the_zookeeper_options(name, servers, tmp_path):

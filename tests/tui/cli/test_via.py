@@ -57,6 +57,7 @@ def test_schema_registry_and_connect_worker_are_reached_through_the_proxy() -> N
         assert {host for host, _ in proxy.received} == {"registry.invalid", "connect.invalid"}
 
 
+@pytest.mark.slow
 async def test_oauth_token_endpoint_is_reached_through_the_proxy(tokens: int, tmp_path: Path) -> None:
     config = tmp_path / "client.properties"
     config.write_text(LOGIN.format(port=tokens))

@@ -82,6 +82,7 @@ async def test_only_the_empty_page_and_static_files_are_served_without_the_token
     assert started.empty()
 
 
+@pytest.mark.slow
 async def test_what_a_browser_sends_to_another_port_opens_no_console(started):
     jar = aiohttp.CookieJar(unsafe=True)
     async with visitor(jar) as client, RawTestServer(echo_headers) as neighbor:
@@ -109,6 +110,7 @@ async def test_health_check_needs_no_token_and_says_only_ok():
         ] * 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("prefix", ["/kafka", ""])
 async def test_key_opens_a_deep_link_whose_command_has_no_secret(prefix, started):
     link = f"/tail/orders?filter=key%3Da%2Bb&token={TOKEN}"

@@ -57,12 +57,14 @@ def test_ktui_asks_which_profile_to_use_if_connection_options_are_given_without_
     assert starting(*words)[0].choose_first() is BY_NAME
 
 
+@pytest.mark.slow
 def test_console_keeps_its_command_line_options_after_a_visit_to_the_cluster_list(starting: Starting) -> None:
     others, given = starting("-p", "prod", "--allow-writes", keys=(KeepCluster(),))
     target = target_from_options(given)
     assert others.choose_next(Feed(target), "") is target
 
 
+@pytest.mark.slow
 def test_profile_edit_made_in_the_cluster_list_applies_on_return_to_the_console(
     starting: Starting, monkeypatch: pytest.MonkeyPatch
 ) -> None:

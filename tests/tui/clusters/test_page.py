@@ -122,6 +122,7 @@ def test_cluster_is_shown_as_healthy_so_far_if_its_groups_could_not_be_checked()
     assert "all healthy" not in drawn([glance], (80, 23))[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(20, 4), (60, 14), (80, 23), (160, 44)])
 def test_the_selected_cluster_is_visible_in_a_long_list(size: tuple[int, int]) -> None:
     many = [responding(f"c{number:02}", MISSING) for number in range(40)]

@@ -233,6 +233,7 @@ async def test_copied_record_keeps_its_avro_union_branch_or_protobuf_message_typ
     assert await copied(stub, messages, proto("Refund", "Charge"), b"\x02\x02\x08\x07") == b"\0\x08\x07"
 
 
+@pytest.mark.slow
 async def test_copying_a_record_fails_if_the_target_schema_describes_a_different_type(
     stub: StubRegistry,
 ) -> None:
@@ -297,6 +298,7 @@ async def test_reencoded_union_keeps_its_branch_and_is_refused_if_that_is_unknow
     assert await copied(stub, day, day, b"\x02\x0e") == b"\x02\x0e"
 
 
+@pytest.mark.slow
 async def test_produce_refuses_an_exported_avro_record_whose_value_was_not_decoded_or_was_edited_without_a_digest(
     stub: StubRegistry,
 ) -> None:
@@ -350,6 +352,7 @@ async def test_produce_accepts_records_exported_by_earlier_ktui_releases(
     assert copy.value == b"\0\0\0\0\x09\x02\x0e"
 
 
+@pytest.mark.slow
 async def test_copying_a_too_deeply_nested_json_value_gives_an_error_instead_of_a_crash(
     stub: StubRegistry,
 ) -> None:

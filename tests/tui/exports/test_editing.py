@@ -498,6 +498,7 @@ async def test_field_that_an_edit_removes_is_not_copied_to_a_schema_that_lacks_i
     assert files.produce(ORDER, line) == files.produce(NEWER, line) == PAID
 
 
+@pytest.mark.slow
 async def test_unknown_fields_move_with_their_list_item(files: Files) -> None:
     schema = "message Cart { repeated Item items = 1; } message Item { string sku = 1; int32 n = 2; }"
     first = b"\x0a\x07\x0a\x01a\x10\x01\x28\x01"
@@ -545,6 +546,7 @@ async def test_edit_of_the_bytes_is_written_unless_the_decoded_copy_was_edited_t
         files.produce(schema, line)
 
 
+@pytest.mark.slow
 async def test_json_that_replaces_the_bytes_is_encoded_unless_they_had_unknown_fields(files: Files) -> None:
     line = await files.export(ORDER, PAID)
     assert files.produce(ORDER, line | {"value": {"id": "o8"}}) == b"\x0a\x02o8"

@@ -53,6 +53,7 @@ def test_invalid_filter_regex_reports_an_error_and_matches_nothing(text: str) ->
     assert not broken.matches("(")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", [r"~(\w|\w\w)+[!?]", r"!~(\w|\w\w)+[!?]"])
 def test_filter_regex_with_catastrophic_backtracking_is_reported_as_too_slow(text: str) -> None:
     endless = NameFilter(text)

@@ -165,6 +165,7 @@ def password(file: Path, source: str, extra: str = "") -> str:
     return security.login.password.reveal()
 
 
+@pytest.mark.slow
 def test_profile_password_can_be_read_from_a_file_or_a_command(file: Path, tmp_path: Path) -> None:
     (tmp_path / "password").write_text("from the file\n")
     (tmp_path / "password").chmod(0o600)

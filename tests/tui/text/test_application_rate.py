@@ -44,6 +44,7 @@ def test_rate_excluding_internal_topics_is_unknown_before_the_first_sample() -> 
     assert split_produce_rate(EMPTY_RATES).by_applications is None
 
 
+@pytest.mark.slow
 def test_brokers_add_up_to_the_cluster_under_bursty_traffic_and_in_an_outage() -> None:
     dice = random.Random(1)
     cluster = Cluster(topic("orders", (1, 2, 3)), topic("__consumer_offsets", (1,)))

@@ -2,6 +2,8 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
+
 from ktui.tui.tty.base_app import BaseApp
 
 
@@ -19,6 +21,7 @@ class PriorityCheckApp(BaseApp[tuple[bool, bool]]):
         return True
 
 
+@pytest.mark.slow
 def test_ui_thread_has_priority_over_background_work_only_while_its_event_loop_is_busy() -> None:
     app = PriorityCheckApp()
     assert app.run(headless=True) == (True, True)

@@ -56,6 +56,7 @@ def test_group_details_are_truncated_to_the_available_height() -> None:
     assert lines(many, height=12)[-1] == "   and 41 more"
 
 
+@pytest.mark.slow
 def test_group_partition_rows_are_built_on_demand(monkeypatch: pytest.MonkeyPatch) -> None:
     made: list[GroupPartition] = []
     make = group_rows._partition_row

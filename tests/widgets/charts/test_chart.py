@@ -65,6 +65,7 @@ async def test_the_rendered_chart_fills_the_widget() -> None:
         assert all(chart.render_line(y).cell_length == 80 for y in range(22))
 
 
+@pytest.mark.slow
 async def test_chart_without_data_renders_as_an_empty_widget() -> None:
     chart = Chart()
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:
@@ -86,6 +87,7 @@ async def test_chart_is_not_redrawn_for_equal_data(drawings: list[float]) -> Non
         assert (chart.rendered, len(drawings)) == ([], drawn)
 
 
+@pytest.mark.slow
 async def test_chart_sends_only_changed_lines_to_the_terminal() -> None:
     chart = CountingChart(data(100.0), pace_s=0)
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:
@@ -100,6 +102,7 @@ async def test_chart_sends_only_changed_lines_to_the_terminal() -> None:
         assert 2 <= len(sent) <= 4
 
 
+@pytest.mark.slow
 async def test_chart_defers_rapid_updates_and_draws_only_the_newest_data(drawings: list[float]) -> None:
     chart = Chart(data(), pace_s=0.2)
     async with WidgetApp(chart).run_test(size=SIZE):
@@ -155,6 +158,7 @@ async def test_chart_series_have_distinct_colours_in_every_theme(theme: str) -> 
         assert len(colours) == 6
 
 
+@pytest.mark.slow
 async def test_a_theme_change_recolours_the_chart() -> None:
     chart = Chart(data())
     app = WidgetApp(chart)
@@ -166,6 +170,7 @@ async def test_a_theme_change_recolours_the_chart() -> None:
         assert chart.render_line(1).text == before.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("theme", ["textual-dark", "ansi-light"])
 async def test_chart_svg_export_has_the_same_layout_as_the_text_export(theme: str) -> None:
     chart = Chart(data(count=2))

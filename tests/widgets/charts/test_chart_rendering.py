@@ -32,6 +32,7 @@ def lines(data: ChartData, width: int = 80, height: int = 22) -> list[str]:
     return render_chart(data, width, height).text().splitlines()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("width", "height"), SIZES)
 def test_chart_draws_every_point_at_its_time_and_value(width: int, height: int) -> None:
     triangle = tuple(9_000.0 - abs(second - 100) * 45 for second in range(SECONDS))
@@ -117,6 +118,7 @@ def test_series_letter_is_repeated_along_each_chart_curve() -> None:
     assert places["a"] != places["b"]
 
 
+@pytest.mark.slow
 def test_chart_draws_an_event_as_a_labelled_vertical_line_behind_the_curve() -> None:
     at = START.replace(minute=3, second=0).timestamp()
     data = one(values=(5.0,) * SECONDS)

@@ -107,6 +107,7 @@ def test_a_sparkline_always_has_the_requested_width(width: int, count: int, per_
     assert bool(drawn.strip()) == bool(count)
 
 
+@pytest.mark.slow
 async def test_rates_and_sparklines_line_up_across_table_rows() -> None:
     columns = (
         ColumnSpec("name", "NAME", 6),

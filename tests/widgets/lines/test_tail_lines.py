@@ -73,6 +73,7 @@ def words(lines: TailLines) -> list[str]:
     return [text[GUTTER:].removeprefix("p1 ") for text in shown_lines(lines) if text]
 
 
+@pytest.mark.slow
 async def test_tail_list_shows_the_newest_line_at_the_bottom() -> None:
     async with tail() as (app, _):
         app.lines.show(Numbered(0, 3))
@@ -171,6 +172,7 @@ async def test_tail_list_returns_to_follow_mode_when_it_is_restarted() -> None:
         assert words(app.lines) == ["again 0", "again 1", "again 2"]
 
 
+@pytest.mark.slow
 async def test_tail_list_keeps_the_cursor_visible_after_a_resize() -> None:
     async with tail(8) as (app, pilot):
         app.lines.show(Numbered(0, 100))
@@ -184,6 +186,7 @@ async def test_tail_list_keeps_the_cursor_visible_after_a_resize() -> None:
         assert all(len(text) == 20 for text in (strip.text for strip in app.lines._painted))
 
 
+@pytest.mark.slow
 async def test_tail_list_detects_that_lines_are_arriving_too_fast_to_display() -> None:
     async with tail() as (app, _):
         app.lines.show(Numbered(0, 3))
@@ -194,6 +197,7 @@ async def test_tail_list_detects_that_lines_are_arriving_too_fast_to_display() -
         assert not app.lines.is_racing
 
 
+@pytest.mark.slow
 async def test_line_is_selected_by_a_click_and_opened_by_a_double_click() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
@@ -203,6 +207,7 @@ async def test_line_is_selected_by_a_click_and_opened_by_a_double_click() -> Non
         assert isinstance(app.heard[-1], TailLines.Opened)
 
 
+@pytest.mark.slow
 async def test_empty_tail_list_stays_in_follow_mode_when_the_user_presses_up() -> None:
     async with tail() as (app, _):
         app.lines.action_move(-1)

@@ -61,6 +61,7 @@ async def test_table_sort_arrow_appears_in_the_sorted_column() -> None:
         assert set(table.rendered) == {0}
 
 
+@pytest.mark.slow
 async def test_table_redraws_nothing_when_updated_with_identical_rows() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -82,6 +83,7 @@ async def test_table_redraws_only_the_lines_that_changed() -> None:
         assert sorted(table.rendered) == [1 + 4, 1 + 5, 1 + 20]
 
 
+@pytest.mark.slow
 async def test_table_redraws_nothing_for_a_change_in_the_truncated_part_of_a_cell() -> None:
     app = TableApp(CountingTable([ColumnSpec("name", "NAME", 5)]))
     async with app.run_test(size=SIZE) as pilot:
@@ -143,6 +145,7 @@ async def test_table_cursor_stays_visible_during_keyboard_navigation(keys: list[
         assert len(table.visible_rows) == BODY
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("theme", "is_underlined"), [("textual-dark", False), ("ansi-dark", True)])
 async def test_selected_table_row_is_highlighted_without_changing_its_text_colours(
     theme: str, is_underlined: bool
@@ -167,6 +170,7 @@ async def test_selected_table_row_is_highlighted_without_changing_its_text_colou
             assert (chosen.bgcolor != plain.bgcolor) != is_underlined
 
 
+@pytest.mark.slow
 async def test_table_cursor_stays_on_its_row_when_the_order_changes() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -206,6 +210,7 @@ async def test_table_update_keeps_the_scroll_position_even_if_the_cursor_is_off_
         assert table.cursor_key == "a0"
 
 
+@pytest.mark.slow
 async def test_table_scrolled_to_the_top_shows_newly_inserted_first_rows() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -228,6 +233,7 @@ async def test_follow_top_option_keeps_the_cursor_on_the_first_row_until_the_use
         assert table.cursor_key == "a0"
 
 
+@pytest.mark.slow
 async def test_table_cursor_moves_to_the_nearest_row_when_its_row_is_removed() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -314,6 +320,7 @@ async def test_mouse_click_selects_a_table_row_and_the_wheel_scrolls() -> None:
         assert table.visible_rows.start > 0
 
 
+@pytest.mark.slow
 async def test_table_draws_row_selection_marks_and_status_symbols_in_the_left_margin() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
@@ -327,6 +334,7 @@ async def test_table_draws_row_selection_marks_and_status_symbols_in_the_left_ma
         assert [text[:4] for text in shown_lines(app.table)[1:4]] == ["▌✕ a", " * b", "   c"]
 
 
+@pytest.mark.slow
 async def test_table_row_with_a_single_style_renders_as_one_rich_segment() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:

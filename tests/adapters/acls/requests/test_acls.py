@@ -33,6 +33,7 @@ def acl(principal: str, operation: int, permission: int, host: str = "*") -> dic
     return {"principal": principal, "host": host, "operation": operation, "permission_type": permission}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", [1, 2, 3])
 async def test_describe_acls_decodes_codes_to_names(version: int) -> None:
     resources = [
@@ -113,6 +114,7 @@ async def test_describe_scram_users_skips_an_unknown_user_but_raises_on_other_er
     assert await describe_scram_users(scripted(SCRAM, 0, {"results": results}), ("ann",)) == ()
 
 
+@pytest.mark.slow
 async def test_a_scram_password_is_sent_salted() -> None:
     """RFC 5802 defines the salted password as Hi(password, salt, iterations)."""
     link = scripted(

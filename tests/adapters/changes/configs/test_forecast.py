@@ -134,6 +134,7 @@ async def test_young_keys_that_only_a_size_limit_will_expire_get_a_warning(clust
     assert "deleted once their partition exceeds 1,000,000 bytes" in str(plan.warnings)
 
 
+@pytest.mark.slow
 async def test_young_keys_that_a_broker_default_starts_to_expire_get_a_warning(cluster, executor):
     fill(cluster, "orders", 0)
     for configs in (cluster.own_properties[broker] for broker in cluster.brokers):
@@ -143,6 +144,7 @@ async def test_young_keys_that_a_broker_default_starts_to_expire_get_a_warning(c
     assert "orders: Records will be permanently deleted once they are 7d old" in str(plan.warnings)
 
 
+@pytest.mark.slow
 async def test_retention_is_lowered_only_with_the_topic_name(cluster, executor):
     plan = await executor.plan(AlterConfig(ORDERS, {"retention.ms": days(1)}))
     with pytest.raises(GuardError):
@@ -151,6 +153,7 @@ async def test_retention_is_lowered_only_with_the_topic_name(cluster, executor):
     assert (await executor.apply(plan, typed="orders")).is_done
 
 
+@pytest.mark.slow
 async def test_harm_to_one_of_several_topics_stops_the_whole_change(cluster, executor):
     fill(cluster, "fresh", 0)
     plan = await executor.plan(
@@ -167,6 +170,7 @@ async def test_plan_names_the_groups_that_have_not_read_the_lost_records(cluster
     assert "Groups that will lose unread records: billing (up to 7 records)." in plan.warnings
 
 
+@pytest.mark.slow
 async def test_old_records_that_arrive_during_the_prompt_outdate_a_harmless_plan(cluster, executor):
     fill(cluster, "orders")
     plan = await executor.plan(AlterConfig(ORDERS, {"retention.ms": days(1)}))
@@ -247,6 +251,7 @@ async def test_unread_default_of_a_broker_does_not_count_as_harmless(cluster, ex
     assert any(fact.guards_records for fact in plan.preconditions) is bool(unread)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("owner", [ALL, ConfigOwner.broker(3)])
 async def test_broker_default_harms_only_the_topics_that_inherit_it(cluster, harms, owner):
     fill(cluster, "kept", 5)
@@ -257,12 +262,14 @@ async def test_broker_default_harms_only_the_topics_that_inherit_it(cluster, har
     assert await harms(owner, {"log.retention.ms": days(6)}) == ""
 
 
+@pytest.mark.slow
 async def test_longer_default_still_harms_the_replicas_of_a_broker_that_kept_more(cluster, harms):
     assert await harms(ALL, {"log.retention.ms": days(8)}) == ""
     cluster.own_properties[3]["log.retention.ms"] = "-1"
     assert "deletes 10 records" in await harms(ALL, {"log.retention.ms": days(8)})
 
 
+@pytest.mark.slow
 async def test_deleted_broker_default_is_measured_against_its_fallback(cluster, harms):
     cluster.broker_configs[""]["log.retention.ms"] = days(30)
     assert "deletes 10 records" in await harms(ALL, deletes=("log.retention.ms",))
@@ -274,6 +281,7 @@ async def test_default_that_every_broker_overrides_harms_nothing(cluster, harms)
     assert await harms(ALL, {"log.retention.ms": days(1)}) == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("age", "is_refused"), [(2, True), (0, False)])
 async def test_protected_topic_refuses_a_default_only_if_it_loses_records(cluster, executor, age, is_refused):
     fill(cluster, "payments", age)
@@ -294,6 +302,7 @@ async def test_default_is_counted_in_a_bounded_number_of_partitions_and_in_prote
     assert plan.refusals == ()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("may_read_sizes", [True, False])
 async def test_topics_that_acls_hide_make_only_a_lower_default_a_harm(cluster, harms, may_read_sizes):
     cluster.hidden = {"orders"}
@@ -322,6 +331,7 @@ async def test_min_isr_is_a_harm_only_if_it_stops_writes_that_work_now(
     assert ("orders-0 will reject" in await harms(owner, {MIN_ISR: str(new)})) is stops
 
 
+@pytest.mark.slow
 async def test_override_shields_a_topic_from_the_default_min_isr(cluster, harms):
     cluster.edit("orders", isr=(1,))
     cluster.configs["orders"] = {MIN_ISR: "1"}
@@ -507,6 +517,7 @@ async def test_harm_that_is_only_possible_is_not_stated_as_certain(cluster, harm
     assert "may reject acks=all writes" in await harms(ORDERS, deletes=(MIN_ISR,))
 
 
+@pytest.mark.slow
 async def test_new_topic_gets_a_warning_if_an_unread_default_decides_whether_it_accepts_writes(
     cluster, executor
 ):

@@ -10,6 +10,8 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 
+pytestmark = pytest.mark.slow
+
 MIN_ISR = "min.insync.replicas"
 ALL = ConfigOwner.all_brokers()
 
@@ -59,14 +61,12 @@ async def test_warning_names_the_inheriting_topics(
     assert [text.partition(":")[0] for text in plan.warnings if words in text] == topics
 
 
-@pytest.mark.slow
 async def test_unreadable_topics_are_reported_and_block_nothing(cluster, operator_of) -> None:
     cluster.disconnects_after = {ApiKey.DESCRIBE_CONFIGS}
     plan = await operator_of().plan(AlterConfig(ALL, {MIN_ISR: "1"}))
     assert (plan.refusals, "could not be checked" in plan.warnings[0]) == ((), True)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("retention", "topics"), [("2592000000", ["stranded"]), ("-1", [])])
 async def test_new_default_is_not_vouched_for_on_a_broker_that_is_down(
     cluster, operator_of, retention, topics
@@ -76,7 +76,6 @@ async def test_new_default_is_not_vouched_for_on_a_broker_that_is_down(
     assert [text.partition(":")[0] for text in plan.warnings if "is down" in text] == topics
 
 
-@pytest.mark.slow
 async def test_warning_counts_the_topics_that_it_does_not_name(cluster, operator_of) -> None:
     for name in "abcde":
         cluster.put(name, ((1,),))
@@ -84,7 +83,6 @@ async def test_warning_counts_the_topics_that_it_does_not_name(cluster, operator
     assert any(text.startswith("a, b, c, d, e and 4 more: ") for text in plan.warnings)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("key", "warns"), [("log.retention.bytes", True), ("message.max.bytes", False)])
 async def test_index_of_tiered_storage_is_named_if_it_would_lose_records(
     cluster, operator_of, key, warns

@@ -160,6 +160,7 @@ async def test_partition_is_read_from_its_start_if_a_lookup_by_time_is_inconclus
     assert "already sent 1 dead letter back to orders: 0:0." in harm.message
 
 
+@pytest.mark.slow
 async def test_hidden_transactional_id_gets_a_warning_instead_of_a_search(team: Team) -> None:
     team.orders.append([(b"key", b"a")], timestamp=team.now_ms)
     team.cluster.reject(ApiKey.DESCRIBE_TRANSACTIONS, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)

@@ -120,6 +120,7 @@ def test_dlq_send_back_ignores_partition_headers_that_refer_to_another_topic(
     assert set(sent_partitions(stage).values()) == {1}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("to", [None, "orders"])
 def test_dlq_send_back_is_refused_if_it_would_expose_fields_masked_in_any_source_topic(
     stage: Stage, to: str | None
@@ -179,6 +180,7 @@ def test_masked_dead_letter_is_sent_to_an_unmasked_topic_only_if_the_original_re
     assert stage.send(to="payments").is_done
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("to", [None, "orders"])
 def test_dlq_send_back_is_refused_if_copying_the_original_record_would_expose_masked_fields(
     stage: Stage, to: str | None
@@ -302,6 +304,7 @@ def test_dlq_send_back_plan_counts_the_dead_letters_whose_original_records_are_u
     assert "6 dead letters could not be compared" in plan_text(stage)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_", "x-"])
 def test_dlq_send_back_can_restore_the_original_timestamp_from_a_spring_header(
     stage: Stage, prefix: str

@@ -50,6 +50,7 @@ def test_repeated_dlq_send_back_skips_dead_letters_that_were_already_sent(stage:
         stage.plan()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("readable", [(), ("audit",)])
 def test_dlq_send_back_plan_warns_if_consumer_groups_of_the_target_could_not_be_checked(stage, readable):
     cluster = stage.cluster
@@ -78,6 +79,7 @@ def test_overlapping_dlq_send_back_plans_send_each_dead_letter_once(stage: Stage
     assert stage.seen == ALL
 
 
+@pytest.mark.slow
 def test_dlq_send_back_suggests_the_retry_topic_of_its_target(
     stage: Stage,
 ) -> None:
@@ -87,6 +89,7 @@ def test_dlq_send_back_suggests_the_retry_topic_of_its_target(
     assert plan.facts[-1].startswith("The retry topic orders-retry-0 exists.")
 
 
+@pytest.mark.slow
 def test_dlq_send_back_plan_warns_about_a_dead_letter_that_exceeds_max_message_bytes(stage: Stage) -> None:
     stage.cluster.configs |= {"orders": {"max.message.bytes": "200"}}
     add_dead_letter(stage.cluster, 6, besides=[("long", os.urandom(200))])
@@ -230,6 +233,7 @@ def test_resuming_a_non_transactional_dlq_send_back_duplicates_only_the_interrup
     assert stage.seen == sorted([*ALL[:2], *ALL])
 
 
+@pytest.mark.slow
 def test_dlq_send_back_plan_warns_of_duplicates_if_read_on_the_target_topic_is_denied(stage: Stage) -> None:
     stage.cluster.granted[ResourceKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
     plan = stage.plan()
@@ -256,6 +260,7 @@ def test_dlq_send_back_aborts_a_rejected_batch_and_resends_it_on_the_next_run(st
     assert stage.seen == ALL
 
 
+@pytest.mark.slow
 def test_interrupted_dlq_send_back_finishes_the_in_flight_batch(stage: Stage) -> None:
     plan = stage.plan()
 
@@ -292,6 +297,7 @@ def test_dead_letters_with_the_same_error_are_skipped_if_the_first_resent_record
     assert stage.seen == [b"v0", b"v6", b"v7"]
 
 
+@pytest.mark.slow
 def test_dlq_send_back_plan_fails_if_an_open_transaction_holds_back_all_dead_letters(stage: Stage) -> None:
     stage.cluster.topics[DLQ][0].open[PRODUCER_ID] = 0
     with pytest.raises(NoResponseError, match="an open transaction holds back 6 offsets"):
@@ -461,6 +467,7 @@ def test_invalid_dlq_send_back_options_are_rejected(given: dict[str, Any]) -> No
         operation_for(change).check(change)
 
 
+@pytest.mark.slow
 def test_planning_a_dlq_send_back_does_not_bump_the_producer_epoch(stage: Stage) -> None:
     """Like Redpanda, the simulation raises the epoch for every InitProducerId, even with an invalid timeout."""
     assert "may be duplicated" not in " ".join(stage.plan().warnings)

@@ -118,6 +118,7 @@ async def test_reset_is_a_harm_only_while_regular_commits_continue(
     assert [harm.kind for harm in harms] == [HarmKind.CONFLICT_WITH_CONSUMER] * is_harm
 
 
+@pytest.mark.slow
 async def test_loop_of_own_resets_is_not_taken_for_a_consumer(executor, committed, paths):
     for _ in range(3):
         await executor.apply(await executor.plan(ResetOffsets("job", ResetTarget.SHIFT, 1)), typed="yes")
@@ -141,6 +142,7 @@ async def test_loop_of_resets_from_any_machine_is_not_taken_for_a_consumer(clust
     assert bool((await executor.plan(EARLIEST)).harms) is not is_reset
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("group", "has_had_members", "ages_s", "metadata"),
     [
@@ -165,6 +167,7 @@ async def test_reset_is_marked_only_in_a_series_on_a_group_that_has_never_had_me
     assert any("commit metadata" in warning for warning in plan.warnings) is bool(metadata)
 
 
+@pytest.mark.slow
 async def test_resets_that_the_audit_log_explains_are_never_marked(cluster, executor, committed):
     cluster.never_joined = {"job"}
     for count in range(4):
@@ -173,6 +176,7 @@ async def test_resets_that_the_audit_log_explains_are_never_marked(cluster, exec
     assert sent_metadata(cluster) == [""] * 4
 
 
+@pytest.mark.slow
 async def test_commits_that_become_regular_during_the_review_stop_the_reset(executor, committed):
     committed((1,))
     plan = await executor.plan(EARLIEST)
@@ -181,6 +185,7 @@ async def test_commits_that_become_regular_during_the_review_stop_the_reset(exec
         await executor.apply(as_reviewed(plan), typed="yes")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_moves", [True, False])
 async def test_reset_that_leaves_out_an_offline_partition_is_incomplete(cluster, executor, has_moves):
     cluster.put("orders", ((1,), (2,)), leaderless=(1,))
@@ -191,6 +196,7 @@ async def test_reset_that_leaves_out_an_offline_partition_is_incomplete(cluster,
     assert cluster.groups["job"] == {ORDERS: 0, ("orders", 1): 20}
 
 
+@pytest.mark.slow
 async def test_offsets_of_a_deleted_topic_do_not_make_a_reset_incomplete(cluster, executor):
     cluster.groups["job"]["deleted", 0] = 20
     assert (await executor.apply(await executor.plan(EARLIEST), typed="yes")).is_done
@@ -206,6 +212,7 @@ def waits(cluster, monkeypatch):
     return sleep
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_readable", [True, False])
 async def test_offsets_are_read_again_only_if_the_commits_are_unreadable(
     cluster, executor, waits, is_readable
@@ -218,6 +225,7 @@ async def test_offsets_are_read_again_only_if_the_commits_are_unreadable(
     assert waits.await_count == (not is_readable)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_member", [True, False])
 async def test_new_commit_fails_the_reset_unless_a_member_has_made_it(cluster, executor, waits, is_member):
     def commit(seconds: float) -> None:
@@ -229,6 +237,7 @@ async def test_new_commit_fails_the_reset_unless_a_member_has_made_it(cluster, e
     assert (await executor.apply(await executor.plan(EARLIEST), typed="yes")).is_done is is_member
 
 
+@pytest.mark.slow
 async def test_offsets_are_read_again_if_the_commits_become_unreadable_during_the_review(
     cluster, executor, waits, monkeypatch
 ):
@@ -248,6 +257,7 @@ async def test_partial_reset_promises_no_later_check(cluster, executor, waits):
     assert "ktui checks" not in warnings
 
 
+@pytest.mark.slow
 async def test_batch_in_the_console_waits_once_and_names_the_overwritten_group(
     cluster, executor, waits, paths
 ):
@@ -266,6 +276,7 @@ def audited_outcomes(paths) -> dict[str, str]:
     return {groups[one["change"]]: one["outcome"] for one in lines if one["phase"] == "result"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("offset", "code"), [(100, 0), (41, 4)])
 async def test_command_waits_once_for_all_groups(cluster, reset_all, waits, offset, code):
     waits.side_effect = lambda seconds: cluster.groups["job"].update({ORDERS: offset})
@@ -273,6 +284,7 @@ async def test_command_waits_once_for_all_groups(cluster, reset_all, waits, offs
     assert waits.await_count == 1
 
 
+@pytest.mark.slow
 async def test_command_prints_no_success_for_an_overwritten_group(cluster, reset_all, waits, capsys):
     waits.side_effect = lambda seconds: cluster.groups["job"].update({ORDERS: 41})
     await reset_all("job", "other")
@@ -283,6 +295,7 @@ async def test_command_prints_no_success_for_an_overwritten_group(cluster, reset
     assert err.count("Offsets on topics that you are not authorized") == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("offset", "state"), [(100, "done"), (41, "incomplete")])
 async def test_json_and_the_audit_log_have_one_final_outcome_for_each_group(
     cluster, reset_all, waits, paths, capsys, offset, state

@@ -72,6 +72,7 @@ async def test_share_group_reset_by_time_or_from_a_file_caps_the_new_offsets_at_
     assert [api for api, _ in cluster.changes] == [ApiKey.ALTER_SHARE_GROUP_OFFSETS]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cluster")
 async def test_plan_to_delete_share_group_offsets_includes_the_current_offsets(operator_of: Make) -> None:
     planned = (await operator_of().plan(DeleteGroupOffsets("billing", ("orders",)))).change
@@ -109,6 +110,7 @@ async def test_share_group_reset_fails_if_the_group_was_deleted_or_changed_type_
     assert (caught.value.code, cluster.changes) == (ErrorCode.GROUP_ID_NOT_FOUND, [])
 
 
+@pytest.mark.slow
 async def test_share_group_reset_fails_if_a_member_joins_just_before_the_request(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:

@@ -109,6 +109,7 @@ def test_alter_permission_is_not_assumed_to_suffice_before_planning() -> None:
     assert operation_for(ABORT).required_permissions(ABORT)[-1].text == "ClusterAction on Cluster"
 
 
+@pytest.mark.slow
 async def test_accepted_marker_needs_no_other_proof(stage) -> None:
     stage.cluster.takes_effect = False
     assert (await stage.do(ABORT)).is_done

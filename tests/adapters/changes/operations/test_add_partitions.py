@@ -92,6 +92,7 @@ async def test_validation_reports_a_rejection(stage) -> None:
         await stage.operator.validate(AddPartitions("orders", 3))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("count", "doubt"), [(0, "not visible"), (2, "has 2 partitions"), (3, None), (4, None)]
 )

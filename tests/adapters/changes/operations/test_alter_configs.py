@@ -134,6 +134,7 @@ async def test_bulk_config_validation_fails_if_the_broker_returns_request_timed_
         await operator_of().validate(build_config_change(OWNERS, DAY))
 
 
+@pytest.mark.slow
 async def test_no_topic_is_changed_if_one_was_recreated_after_planning(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:

@@ -42,6 +42,7 @@ async def test_partition_rebalance_skips_protected_topics_and_moves_the_others()
     assert sorted(cluster.replica_counts()) == [2, 3, 3, 4]
 
 
+@pytest.mark.slow
 async def test_partition_rebalance_is_refused_if_its_topics_became_protected_after_planning() -> None:
     cluster = UnevenCluster()
     plan = await cluster.executor().plan(BalanceDisks())
@@ -73,6 +74,7 @@ async def test_resuming_a_partition_rebalance_is_refused_if_the_profile_now_forb
     assert (refused.value.guard, cluster.started, cluster.audit()[-1]["phase"]) == (guard, [], "refused")
 
 
+@pytest.mark.slow
 async def test_partition_rebalance_is_refused_if_a_partition_was_reassigned_after_planning() -> None:
     cluster = UnevenCluster()
     plan = await cluster.executor().plan(BalanceDisks())

@@ -73,6 +73,7 @@ async def test_plan_names_only_the_throttled_brokers_that_take_part(stage: Stage
     assert "Broker 3 is throttled" in await stage.warnings(FIRST)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [ErrorCode.POLICY_VIOLATION, ErrorCode.THROTTLING_QUOTA_EXCEEDED])
 async def test_outcome_separates_cancelled_completed_and_rejected_partitions(
     stage: Stage, cluster, code
@@ -91,6 +92,7 @@ async def test_outcome_separates_cancelled_completed_and_rejected_partitions(
     assert " orders-0 was not cancelled" in outcome.notes[1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("replicas", "start"), [((1, 2), "Cancelled"), ((2, 3), "Nothing"), ((2,), None), ((1, 2, 3), None)]
 )
@@ -130,6 +132,7 @@ async def test_command_repeats_the_override(stage: Stage, allows_unclean) -> Non
     assert ("unclean" in plan.command) is allows_unclean
 
 
+@pytest.mark.slow
 async def test_controller_times_out_before_the_client(stage: Stage) -> None:
     await stage.do(FIRST)
     ((_, request),) = stage.cluster.changes

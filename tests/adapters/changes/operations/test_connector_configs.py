@@ -111,6 +111,7 @@ async def test_secrets_quoted_in_a_worker_error_are_redacted(
             await operator.apply(plan, typed=plan.confirmation.expected)
 
 
+@pytest.mark.slow
 async def test_connector_edit_is_refused_if_someone_else_changed_the_config_after_planning(
     stub: StubWorker, operator: ChangeExecutor
 ) -> None:

@@ -102,6 +102,7 @@ async def test_resuming_a_paused_connector_succeeds_even_if_it_has_no_tasks(
     assert await apply_change(ResumeConnector) == ChangeOutcome(OutcomeState.DONE, "to-s3 is resumed.")
 
 
+@pytest.mark.slow
 async def test_resuming_a_connector_warns_that_failed_tasks_need_a_restart(
     stub: StubWorker, apply_change: Make
 ) -> None:
@@ -169,6 +170,7 @@ async def test_connector_change_has_an_unknown_outcome_if_forwarding_to_the_lead
         await apply_change(PauseConnector)
 
 
+@pytest.mark.slow
 async def test_redirected_connector_change_is_refused(stub, apply_change):
     stub.refuses["DELETE"] = (307, "")
     with pytest.raises(RequestError, match="HTTP 307"):

@@ -16,6 +16,7 @@ from tests.adapters.changes.operations.group_stage import Stage
 DELETE = DeleteGroupOffsets("billing", ("orders",))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "script", "api"),
     [("classic", "consumer", "OffsetDelete"), ("share", "share", "DeleteShareGroupOffsets")],
@@ -53,6 +54,7 @@ async def test_rejection_of_every_partition_names_the_consumed_topic(stage) -> N
     assert "consuming orders." in await stage.refused(DELETE)
 
 
+@pytest.mark.slow
 async def test_partitions_can_be_chosen_and_what_has_no_offset_is_named(stage: Stage) -> None:
     plan = await stage.plan(DeleteGroupOffsets("billing", ("orders:1,9", "others")))
     assert plan.change.offsets == (("orders", 1, 4),)

@@ -25,6 +25,7 @@ async def test_plan_names_the_first_topics_of_each_group(stage: Stage, topics, e
     assert (await stage.plan(BOTH)).facts[1].endswith(ending)
 
 
+@pytest.mark.slow
 async def test_no_group_is_deleted_if_one_commits_on_a_new_topic(stage: Stage) -> None:
     stage.cluster.groups["audit"] = {}
     plan = await stage.plan(BOTH)

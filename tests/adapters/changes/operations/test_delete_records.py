@@ -196,6 +196,7 @@ async def test_timed_out_deletion_is_done_only_if_the_log_start_reached_the_cuto
         assert (await stage.operator.apply(plan, typed="orders")).is_done
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("replicas", "is_done"), [((), False), ((1,), True), ((1, 2), False)])
 async def test_unconfirmed_leader_proves_a_deletion_only_if_it_is_the_only_replica(
     stage: Stage, replicas, is_done

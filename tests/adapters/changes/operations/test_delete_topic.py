@@ -34,6 +34,7 @@ async def test_plan_with_a_backup_offers_no_command_that_would_skip_it(stage: St
     assert operation_for(DELETE).parameters(plan, plan.change)["backups"] == [str(plan.definitions[0].backup)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "is_quoted"), [(ErrorCode.INVALID_REQUEST, True), (ErrorCode.TOPIC_DELETION_DISABLED, False)]
 )

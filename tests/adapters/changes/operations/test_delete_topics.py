@@ -29,6 +29,7 @@ async def test_total_size_is_known_only_if_every_size_is(stage: Stage, sizes, to
     assert (stage.audited["partitions"], stage.audited["size_bytes"]) == (3, total)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "leaderless", "ending"),
     [
@@ -65,6 +66,7 @@ def test_warning_names_the_shortest_period_that_includes_the_last_write(age_s, w
     assert re.findall("future|minute|hour|day", "".join(warnings)) == words
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_backup", [False, True])
 async def test_plan_names_the_backups_if_there_are_any(stage, tmp_path, has_backup) -> None:
     topics = (DeleteTopic(one.name, backup_directory=tmp_path if has_backup else None) for one in BOTH.topics)

@@ -28,6 +28,7 @@ def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
     return cluster
 
 
+@pytest.mark.slow
 async def test_broker_drain_is_incomplete_if_replicas_of_topics_hidden_by_acls_remain(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -52,6 +53,7 @@ async def test_broker_drain_fails_as_unauthorized_if_acls_hide_all_topics_left_o
         await operator.plan(nothing)
 
 
+@pytest.mark.slow
 async def test_broker_drain_warns_that_a_down_broker_cannot_be_checked_for_topics_hidden_by_acls(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -70,6 +72,7 @@ async def test_broker_drain_warns_that_a_down_broker_cannot_be_checked_for_topic
     assert plan.warnings[0] == outcome.notes[0]
 
 
+@pytest.mark.slow
 async def test_broker_drain_is_incomplete_if_the_final_check_for_leftover_replicas_fails(
     cluster: SimulatedCluster, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -83,6 +86,7 @@ async def test_broker_drain_is_incomplete_if_the_final_check_for_leftover_replic
     assert (outcome.state, outcome.message) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
 
 
+@pytest.mark.slow
 async def test_broker_drain_succeeds_if_only_replicas_of_deleted_topics_remain_on_the_broker(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:

@@ -189,6 +189,7 @@ async def test_data_loss_is_unknown_if_the_last_known_end_offset_is_outdated(
     assert "loss: unknown" in plan.facts[2]
 
 
+@pytest.mark.slow
 async def test_unclean_election_loss_is_unknown_if_the_new_leaders_end_offset_cannot_be_read(
     cluster: SimulatedCluster, operator_of: Executors
 ) -> None:
@@ -237,6 +238,7 @@ async def test_unclean_election_is_refused_if_the_state_of_the_replicas_changed_
     assert phases(paths)[-1][0] == "refused"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("end", "loss"), [(40, "No committed records are lost."), (0, "The loss is at least 40 offsets.")]
 )
@@ -324,6 +326,7 @@ async def test_partial_election_names_the_rejected_and_the_waiting_partitions(st
     assert outcome.notes[1].endswith("yet for partition 1.")
 
 
+@pytest.mark.slow
 async def test_writes_after_the_election_do_not_reduce_the_reported_loss(stage: Stage) -> None:
     cluster = with_offline_orders(stage.cluster)
     stage.cluster.on_change = lambda: cluster.fill(end=35)

@@ -261,6 +261,7 @@ async def test_group_change_outcome_is_unknown_if_the_coordinator_moves_and_cann
         await stage.do(change)
 
 
+@pytest.mark.slow
 @EACH
 async def test_group_is_reported_as_unchanged_if_the_retry_after_coordinator_loading_is_rejected(
     stage: Stage, change: Change

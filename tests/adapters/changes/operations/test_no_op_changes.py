@@ -54,6 +54,7 @@ async def test_exit_code_is_zero_if_the_requested_change_is_already_in_effect(
     assert exit_code_for(caught.value) == ExitCode.DONE
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
     [DeleteAcls((READ,)), DeleteGroupOffsets("billing", ("others",)), AddPartitions("orders", 1)],

@@ -70,6 +70,7 @@ async def assert_outdated(executor, plan) -> None:
         await executor.apply(as_reviewed(plan), typed=plan.confirmation.expected)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("policy", "log_start", "may_read", "is_harm"),
     [
@@ -110,6 +111,7 @@ async def test_compacted_topic_grows_only_after_its_name_is_typed(cluster, execu
     assert len(cluster.topics["orders"]) == 2
 
 
+@pytest.mark.slow
 async def test_first_record_during_the_review_stops_new_partitions(cluster, executor):
     cluster.configs["orders"]["cleanup.policy"] = "compact"
     log = cluster.topics["orders"][0]
@@ -119,6 +121,7 @@ async def test_first_record_during_the_review_stops_new_partitions(cluster, exec
     await assert_outdated(executor, plan)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("size", "replicas", "throttle", "effect"),
     [
@@ -143,6 +146,7 @@ async def test_reordering_is_no_harm(cluster, executor):
     assert not await kinds(executor, Reassign({ORDERS: (2, 1)}))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("offsets", "is_harm"), [(10_000, False), (11_000, True)])
 async def test_unreadable_size_is_a_harm_unless_the_offsets_bound_it(cluster, executor, offsets, is_harm):
     cluster.topics["orders"][0].append_gap(offsets)
@@ -152,6 +156,7 @@ async def test_unreadable_size_is_a_harm_unless_the_offsets_bound_it(cluster, ex
     assert not await kinds(executor, Reassign({ORDERS: (3,)}, 20_000_000))
 
 
+@pytest.mark.slow
 async def test_unreadable_configs_name_the_permission(cluster, executor):
     cluster.reject(ApiKey.DESCRIBE_CONFIGS, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     (harm,) = (await executor.plan(AddPartitions("orders", 2))).harms
@@ -167,6 +172,7 @@ async def test_standing_throttle_counts_only_if_it_covers_the_topic(cluster, exe
     assert await kinds(executor, Reassign({ORDERS: (2,)})) == [HarmKind.SATURATE_BROKERS] * is_harm
 
 
+@pytest.mark.slow
 async def test_phrase_for_several_topics_has_no_count(cluster, executor):
     cluster.record_bytes = 11 * GIB
     cluster.create("others")

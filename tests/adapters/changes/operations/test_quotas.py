@@ -137,6 +137,7 @@ async def test_quota_deletion_plan_names_the_default_quota_that_will_apply_inste
         )
 
 
+@pytest.mark.slow
 async def test_delete_quota_removes_the_selected_keys_or_all_keys(
     operator: ChangeExecutor, cluster: SimulatedCluster
 ) -> None:

@@ -677,6 +677,7 @@ def test_interruption_mentions_only_what_was_left_behind(point, tmp_path) -> Non
     assert ("throttle" in text, "rollback" in text) == (point is ChangeStage.SENT, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("options", "warns"), [({}, True), ({"moves_per_broker": 1}, False)])
 async def test_only_an_unbatched_reassignment_shares_its_rate(operator, options, warns) -> None:
     await run(operator, replace(MOVE, throttle=RATE, waits=False))

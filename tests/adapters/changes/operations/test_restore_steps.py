@@ -51,6 +51,7 @@ async def test_restore_outcome_does_not_repeat_a_retention_warning_from_the_plan
 TARGET = TopicDescription("orders", b"old", False, ())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bases", "topic", "after", "sent", "committed"),
     [

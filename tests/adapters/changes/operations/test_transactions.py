@@ -52,6 +52,7 @@ def cluster(cluster: SimulatedCluster) -> SimulatedCluster:
     return with_transactions(cluster)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("reported", "sent"), [(-1, 0), (5, 5)])
 async def test_transaction_abort_marker_uses_the_epochs_that_the_leader_reported(
     cluster: SimulatedCluster, operator_of: Make, reported: int, sent: int
@@ -68,6 +69,7 @@ async def test_transaction_abort_marker_uses_the_epochs_that_the_leader_reported
     assert (marker.transaction_result, marker.transaction_version) == (False, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reason", NOT_HANGING)
 async def test_transaction_abort_is_refused_unless_the_transaction_is_confirmed_to_be_hanging(
     cluster: SimulatedCluster, operator_of: Make, paths: ChangePaths, reason: str
@@ -121,6 +123,7 @@ async def test_transaction_abort_is_not_retried_after_write_txn_markers_fails(
     assert len(cluster.changes) == 1
 
 
+@pytest.mark.slow
 async def test_alter_permission_on_the_cluster_is_enough_to_abort_a_transaction(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -139,6 +142,7 @@ async def test_producer_fencing_is_refused_if_the_transaction_writes_to_a_protec
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
 
 
+@pytest.mark.slow
 async def test_fence_and_abort_plans_warn_about_a_leaderless_partition_or_a_committed_transaction(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:
@@ -194,6 +198,7 @@ async def test_producer_fencing_is_refused_if_the_transaction_changed_after_plan
     assert cluster.changes == []
 
 
+@pytest.mark.slow
 async def test_producer_fencing_is_incomplete_while_the_markers_cannot_be_delivered(
     cluster: SimulatedCluster, operator_of: Make
 ) -> None:

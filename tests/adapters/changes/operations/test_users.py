@@ -111,6 +111,7 @@ async def test_scram_password_does_not_leak_into_the_plan_or_the_audit_log(
     }
 
 
+@pytest.mark.slow
 async def test_each_scram_mechanism_is_sent_in_a_separate_request(
     cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
@@ -188,6 +189,7 @@ async def test_scram_user_change_succeeds_after_a_lost_response_if_the_change_ca
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
 
+@pytest.mark.slow
 async def test_scram_password_change_has_an_unknown_outcome_after_a_lost_response(
     cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:
@@ -199,6 +201,7 @@ async def test_scram_password_change_has_an_unknown_outcome_after_a_lost_respons
         await plan_and_apply(operator, ANN)
 
 
+@pytest.mark.slow
 async def test_password_change_reports_the_failure_of_each_scram_mechanism(
     cluster: SimulatedCluster, operator: ChangeExecutor
 ) -> None:

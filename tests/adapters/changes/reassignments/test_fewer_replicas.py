@@ -56,6 +56,7 @@ async def test_plan_to_lower_the_replication_factor_warns_if_min_isr_would_be_at
     assert not plan.refusals
 
 
+@pytest.mark.slow
 async def test_replication_factor_below_min_isr_requires_the_ignore_min_isr_flag_on_kafka_3_6(
     cluster: SimulatedCluster, operator_of: Callable[..., ChangeExecutor]
 ) -> None:

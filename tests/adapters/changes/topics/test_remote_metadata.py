@@ -20,6 +20,7 @@ from tests.support.clusters.simulated.cluster import SimulatedCluster
 INDEX = "__remote_log_metadata"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "change", [AddPartitions(INDEX, 2), DeleteRecords(INDEX, 5), Produce(INDEX, Given(NewRecord(b"v")))]
 )

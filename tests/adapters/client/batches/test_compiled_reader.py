@@ -105,6 +105,7 @@ def test_batch_header_and_records_are_decoded_with_every_codec(codec: int) -> No
     assert slowly == records
 
 
+@pytest.mark.slow
 def test_batch_reader_yields_no_empty_chunk_at_an_exact_multiple_of_the_chunk_size() -> None:
     records = some_records(random.Random(1), 0, RECORDS_PER_CHUNK)
     data = batch(records)

@@ -95,6 +95,7 @@ def test_description_is_current_through_any_bootstrap_server_while_two_brokers_a
     assert {address.port % ALIAS for address in cluster.pool.choice.stale.addresses} <= set(cut)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("port", [1, 1 + ALIAS])
 def test_stale_broker_gets_no_further_request_even_from_a_sibling_pool(cluster, run, port):
     async def work():
@@ -133,6 +134,7 @@ def test_stale_broker_is_disputed_and_gets_no_change_when_it_is_the_only_one_lef
     assert "t" in cluster.topics
 
 
+@pytest.mark.slow
 def test_registered_broker_stays_stale_until_it_agrees_on_the_topic_that_exposed_it(cluster, run):
     async def work():
         cluster.create("other")
@@ -202,6 +204,7 @@ def test_topic_that_was_created_after_the_cut_exists(cluster, run):
     ] == names
 
 
+@pytest.mark.slow
 def test_topic_that_one_registered_broker_knows_is_not_reported_as_missing(cluster, run):
     cluster.freeze(1)
     cluster.freeze(2)
@@ -235,6 +238,7 @@ def test_broker_that_lists_only_itself_does_not_confirm_a_replicated_topic(clust
     assert run(cluster, work) == result
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("frozen", "is_thorough"), [((1,), False), ((1, 2), True)])
 def test_higher_epochs_without_topic_ids_do_not_outrank_a_recreated_topic(cluster, run, frozen, is_thorough):
     cluster.versions[ApiKey.METADATA] = VersionRange(4, 9)
@@ -248,6 +252,7 @@ def test_higher_epochs_without_topic_ids_do_not_outrank_a_recreated_topic(cluste
     assert result.doubt("t").verdict is Verdict.DISPUTED
 
 
+@pytest.mark.slow
 def test_witnesses_that_refuse_connections_are_replaced(run):
     cluster = SimulatedCluster(6)
     cluster.create("t")
@@ -256,6 +261,7 @@ def test_witnesses_that_refuse_connections_are_replaced(run):
     assert run(cluster, lambda: check(cluster)) == (None, {1})
 
 
+@pytest.mark.slow
 def test_stale_alias_is_forgotten_in_the_end(cluster, run):
     async def work():
         cluster.cut_off(1)

@@ -127,6 +127,7 @@ async def test_a_connection_closed_during_authentication_is_not_retried() -> Non
     assert (stub.connections, stub.keys()) == (1, [SASL_HANDSHAKE])
 
 
+@pytest.mark.slow
 async def test_connection_attempts_are_logged_only_when_a_node_goes_down_or_comes_back(
     caplog: pytest.LogCaptureFixture,
 ) -> None:

@@ -8,6 +8,8 @@ import threading
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
+import pytest
+
 from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
 
 SIZE = 6_000_000
@@ -44,6 +46,7 @@ class Reception:
             await closed
 
 
+@pytest.mark.slow
 async def test_large_response_sent_in_small_packets_is_received_in_few_socket_reads() -> None:
     reception = Reception()
     async with reception.connected() as theirs:

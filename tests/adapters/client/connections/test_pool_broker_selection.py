@@ -182,6 +182,7 @@ async def connection_error(bootstrap: Address, known: Sequence[Address]) -> AllA
     return caught.value
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("faults", "kind"),
     [

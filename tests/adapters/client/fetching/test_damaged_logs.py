@@ -109,11 +109,13 @@ def test_damage_in_the_last_batch_of_an_older_segment_is_reported(bits, monkeypa
     run_virtual(check_bits(*filled(segments=3), 110, bits, lambda _: ["single-batches", "tail"]), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bit", [7 * 8, 7 * 8 + 7, 6 * 8 + 4, 8 * 8 + 7, 9 * 8])
 def test_damage_in_the_first_batch_of_a_later_segment_is_reported(bit: int, monkeypatch) -> None:
     run_virtual(check_bits(*filled(segments=3), END, [bit], lambda _: ["tail", "backup"]), monkeypatch)
 
 
+@pytest.mark.slow
 def test_a_skipped_segment_with_a_compacted_end_is_reported(monkeypatch) -> None:
     cluster, log = filled()
     log.append_gap(50)
@@ -229,6 +231,7 @@ def test_a_lost_abort_marker_neither_reveals_aborted_records_nor_silently_hides_
         assert run_virtual(read(cluster), monkeypatch) in [(3, {1, 2}), (4, {1})]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("damage", "missing"), [("negative-offset", 10), ("cut-first-batch", 120), ("clean-cut", 100)]
 )

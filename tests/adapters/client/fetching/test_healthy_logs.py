@@ -87,6 +87,7 @@ def with_holes(partitions: int = 1) -> SegmentCluster:
     return cluster
 
 
+@pytest.mark.slow
 @pytest.mark.extended(unless=["[1-4]-*"])
 @pytest.mark.parametrize("event", ["election", "retention", "cleaning", "append", "throttle"])
 @pytest.mark.parametrize("fetches", range(1, 14))

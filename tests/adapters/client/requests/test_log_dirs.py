@@ -83,6 +83,7 @@ def test_log_dirs_decoder_skips_unknown_tagged_fields_in_a_replica_entry() -> No
     assert decoded(tagged, 2).replica_bytes == {"t": {0: 10, 1: 20}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", VERSIONS)
 def test_corrupted_log_dirs_response_is_rejected_or_matches_kio(version: int) -> None:
     rng = random.Random(version)

@@ -62,6 +62,7 @@ def test_last_20_commits_of_a_group_are_kept_however_old_they_are() -> None:
     assert [move.offset for move in part.moves] == list(range(80, 100))
 
 
+@pytest.mark.slow
 def test_group_member_history_stays_bounded_while_members_flap() -> None:
     members = MemberHistory()
     found = set()

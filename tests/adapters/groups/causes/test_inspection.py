@@ -98,6 +98,7 @@ async def test_lag_diagnosis_is_inconclusive_if_the_coordinator_changes_during_t
     assert (diagnose_lag(facts), is_inconclusive(facts)) == ((), True)
 
 
+@pytest.mark.slow
 async def test_commit_time_is_read_from_the_offsets_topic_after_a_long_gap_between_polls(
     monkeypatch: Any,
 ) -> None:

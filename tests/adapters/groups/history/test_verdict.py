@@ -73,6 +73,7 @@ async def test_history_says_that_the_group_kept_up_if_its_lag_stayed_low(
     assert (await verdict(monkeypatch, [*READ, 1])).startswith("Kept up throughout, lag 1 ")
 
 
+@pytest.mark.slow
 async def test_group_history_is_inconclusive_with_only_seconds_of_data(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

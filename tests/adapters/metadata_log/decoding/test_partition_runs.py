@@ -66,6 +66,7 @@ def test_partition_records_with_mixed_isr_sizes_are_bulk_decoded(version: int) -
     assert reported == wanted
 
 
+@pytest.mark.slow
 def test_partition_records_around_one_reassigning_partition_are_still_bulk_decoded() -> None:
     """A record with an adding replica has the same length as one with another ISR member."""
     records = list(topic_of(1, [3] * 1_000, 2))

@@ -82,6 +82,7 @@ def test_traffic_history_skips_offset_lookups_for_periods_without_records(run: R
     ]
 
 
+@pytest.mark.slow
 def test_traffic_history_is_cached_until_the_partition_log_changes(run: Run) -> None:
     cluster = Cluster(steady()[:8])
     first = run(cluster.read())

@@ -34,6 +34,7 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
+@pytest.mark.slow
 async def test_rate_sampling_sends_one_request_per_leader_per_poll() -> None:
     async with watched(topic("a", (1, 2, 3, 1)), topic("b", (1, 1)), topic("idle", (2,))) as cluster:
         await cluster.tick()
@@ -54,6 +55,7 @@ async def test_rate_sampling_sends_one_request_per_leader_per_poll() -> None:
         assert cluster.leaders.emitted == []
 
 
+@pytest.mark.slow
 async def test_rates_are_unknown_only_for_topics_with_a_dead_or_hung_leader(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -65,6 +65,7 @@ async def test_decoder_command_is_started_only_once_for_searching_and_displaying
     assert second == {"text": "new", "pid": first["pid"]}
 
 
+@pytest.mark.slow
 async def test_masks_apply_to_decoder_command_output(profile: Profile) -> None:
     decoder = create_decoder(profile(REVERSE, MaskRule("orders", ".text")))
     records = [record(0, value=b"secret"), record(1, value=b"?")]
@@ -91,6 +92,7 @@ async def test_search_fails_with_the_reason_if_the_decoder_command_misbehaves(
         await search(".id", [record(0)], TEXT_FORMATS, profile(script))
 
 
+@pytest.mark.slow
 async def test_decoder_command_error_omits_stderr_if_the_topic_has_masked_fields(profile: Profile) -> None:
     decoder = create_decoder(profile("raise SystemExit('secret')", MaskRule("orders", ".text")))
     await decoder.prepare([record(0)])

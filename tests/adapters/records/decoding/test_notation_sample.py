@@ -46,6 +46,7 @@ def test_text_stays_readable_at_the_sizes_of_numbers_and_uuids():
     assert notations(keys) == {"binary"}
 
 
+@pytest.mark.slow
 def test_text_beside_a_random_number_is_readable_in_every_key():
     chance = Random(1)
     keys = [b"acme\x01\x02" + chance.randrange(256).to_bytes(4) + b"\x05" for _ in range(500)]

@@ -98,6 +98,7 @@ def test_protobuf_message_round_trips_through_a_parsed_schema() -> None:
     assert written.some_map["k"].HasField("e")
 
 
+@pytest.mark.slow
 def test_field_presence_is_tracked_in_proto3_and_editions() -> None:
     three = pool_of(
         'syntax = "proto3"; message M { optional int32 a = 1; int32 b = 2; oneof x { int32 c = 3; } }'

@@ -61,6 +61,7 @@ def shown(read: Any, message: Any) -> Any:
     return {name: value for name, value in found.items() if value not in ([], {}, "", "0")}
 
 
+@pytest.mark.slow
 def test_out_of_range_protobuf_timestamps_are_shown_as_seconds_and_nanos(order: Any, read: Any) -> None:
     one = order(id=7, until={"seconds": 253_402_300_800}, many=[{"seconds": 0}, {"seconds": 253_402_300_800}])
     one.by_state[True].until.seconds = 253_402_300_800

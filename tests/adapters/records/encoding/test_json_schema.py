@@ -62,6 +62,7 @@ def test_json_schema_validation_never_fetches_the_url_in_a_ref() -> None:
         assert stub.received == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "draft", ["http://json-schema.org/draft-07/schema#", "https://json-schema.org/draft/2020-12/schema"]
 )

@@ -23,6 +23,7 @@ def test_key_statistics_count_the_empty_key_but_not_the_null_key() -> None:
     assert counter.most_frequent(1) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("padding", [0, 2_000])
 def test_key_counts_stay_within_the_reported_error_margin_at_the_memory_limit(padding: int) -> None:
     generator = random.Random(1)

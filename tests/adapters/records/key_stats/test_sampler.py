@@ -218,6 +218,7 @@ def test_key_found_in_several_partitions_is_listed_once_with_its_total_count(
     assert (key.share, key.count, key.partitions) == (1.0, 40, (1, 0))
 
 
+@pytest.mark.slow
 def test_key_statistics_exclude_transaction_markers_and_aborted_records(
     cluster: TwoBrokerCluster, sample: Sample
 ) -> None:
@@ -363,6 +364,7 @@ def test_key_sampling_on_a_slow_cluster_stops_at_the_time_limit(
         sample(seconds=2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["silent", "unreachable"])
 def test_key_sampling_reads_the_other_partitions_if_one_leader_is_down(
     fault: str, cluster: TwoBrokerCluster, sample: Sample

@@ -177,6 +177,7 @@ async def test_key_search_hints_that_int64_keys_may_be_schema_encoded_only_if_no
     assert "schema" in (await search("key=c4", records)).view().hints[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "rare"),
     [

@@ -85,6 +85,7 @@ HISTORIES: Final = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HISTORIES)
 async def test_eight_bytes_are_read_in_the_format_that_explains_their_neighbors(
     name: str, registry: SchemaRegistry

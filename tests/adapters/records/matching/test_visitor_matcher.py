@@ -166,6 +166,7 @@ async def test_masked_values_have_no_effect_on_a_visitors_results(encoding, mask
     assert owner_can_tell
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("encoding", ENCODINGS)
 async def test_visitor_finds_records_by_what_is_not_masked(encoding, registry_url, tmp_path):
     target = visitor(encoding, "field", registry_url, tmp_path)

@@ -120,6 +120,7 @@ def test_several_partitioners_are_reported_if_a_tenth_of_the_keys_use_a_differen
     assert "several partitioners" in found.why_all
 
 
+@pytest.mark.slow
 def test_partitioner_detection_recognizes_keys_written_before_partitions_were_added() -> None:
     learner = PartitionerLearner(12)
     for number, key in enumerate(keys(600)):

@@ -65,6 +65,7 @@ def test_tail_through_a_stale_broker_reads_the_new_leader_and_the_added_partitio
     assert ["broker 1" in note for note in view.notes] == [True]
 
 
+@pytest.mark.slow
 def test_topic_that_is_empty_only_on_a_stale_broker_never_looks_read_through(cluster, read):
     (log,) = cluster.create("t")
     cluster.cut_off(1)
@@ -129,6 +130,7 @@ def test_tail_stays_complete_without_its_witnesses(cluster, read, fault, silent,
     assert (len(view.notes), view.account.is_confirmed) == (notes, not notes)
 
 
+@pytest.mark.slow
 def test_tail_is_incomplete_while_registered_brokers_disagree_on_the_topic_id(cluster, read):
     cluster.freeze(1)
     cluster.freeze(2)

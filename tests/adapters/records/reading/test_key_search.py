@@ -18,6 +18,8 @@ from ktui.tui.lists import search_messages
 from tests.support.clusters.simulated.partition import NOW_MS
 from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
+pytestmark = pytest.mark.slow
+
 KEY = b"c43"
 PARTITIONS = 4
 OWN = partition_for_key("murmur2", KEY, PARTITIONS)
@@ -57,14 +59,12 @@ async def until(condition) -> None:
             await asyncio.sleep(0.05)
 
 
-@pytest.mark.slow
 async def test_record_of_another_partitioner_is_found_after_those_of_the_own_partition():
     values, view = await read(SEARCH)
     assert (values, view.is_complete, view.evidence.partition) == ([b"own", b"stray"], True, OWN)
     assert "may be out of timestamp order" in view.notes[0]
 
 
-@pytest.mark.slow
 async def test_first_match_does_not_wait_for_the_other_partitions():
     values, view = await read(replace(SEARCH, max_records=1, bytes_per_s=20_000))
     assert (values, [place.partition for place in view.places if place.seen]) == ([b"own"], [OWN])
@@ -80,7 +80,6 @@ async def test_partitioner_reads_one_partition(partitioner, partition, value):
     assert any("Some sampled keys" in note for note in view.notes) == (partitioner == "crc32")
 
 
-@pytest.mark.slow
 async def test_other_partitions_are_searched_if_the_own_partition_has_no_leader():
     cluster = mixed_topic()
     cluster.topics["orders"][OWN].leader = -1
@@ -88,7 +87,6 @@ async def test_other_partitions_are_searched_if_the_own_partition_has_no_leader(
     assert (values, view.account.gaps[0].partitions) == ([b"stray"], (OWN,))
 
 
-@pytest.mark.slow
 async def test_new_record_of_the_key_overtakes_the_backlog_of_the_other_partitions(monkeypatch):
     cluster = mixed_topic()
     views = []

@@ -146,6 +146,7 @@ def test_search_across_topics_reports_each_topic_recreation_once(monkeypatch: py
     run_virtual(run(), monkeypatch)
 
 
+@pytest.mark.slow
 def test_tail_detects_a_quickly_recreated_topic_on_a_cluster_without_topic_ids(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -190,6 +191,7 @@ def test_tail_summary_lists_a_topic_recreation_as_a_gap(
     with_tail(scenario, monkeypatch)
 
 
+@pytest.mark.slow
 def test_search_reports_the_missing_read_permission_if_an_acl_is_removed_while_reading(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

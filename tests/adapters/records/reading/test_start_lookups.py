@@ -17,6 +17,8 @@ from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Sinc
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def cluster():
@@ -68,7 +70,6 @@ def delay(cluster, api, seconds):
     cluster.respond = respond_late
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "recover", [SimulatedCluster.heal, lambda one: one.fence(3)], ids=["resumed", "fenced"]
 )
@@ -92,7 +93,6 @@ def test_healthy_leaders_are_read_before_a_hung_one_times_out(
     run(scenario())
 
 
-@pytest.mark.slow
 def test_search_reads_healthy_leaders_before_a_hung_one_times_out(cluster, run):
     async def scenario():
         cluster.hung = {3}
@@ -104,7 +104,6 @@ def test_search_reads_healthy_leaders_before_a_hung_one_times_out(cluster, run):
     run(scenario())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("handshake_s", "lookup_s"), [(0.6, 0), (1.5, 0), (1.5, 0.2), (0, 1), (0, 3)])
 def test_records_written_once_the_tail_is_waiting_are_not_skipped(cluster, run, handshake_s, lookup_s):
     async def scenario():
@@ -119,7 +118,6 @@ def test_records_written_once_the_tail_is_waiting_are_not_skipped(cluster, run, 
     run(scenario())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "reason", "count"), [(None, StopReason.FAILED, 6), (2, StopReason.MAX, 2)])
 def test_bounded_tail_ends_incomplete_if_the_leader_stays_hung(cluster, run, limit, reason, count):
     cluster.hung = {3}
@@ -149,7 +147,6 @@ def test_records_stay_in_order_behind_a_leader_in_another_region(cluster, run, m
     assert ([one.partition for one in view.window], view.notes) == ([0, 1, 2] * 3, ())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("handshake_s", "is_complete"), [(1.2, True), (3, False)], ids=["distant", "hung"])
 def test_leader_that_is_only_distant_has_a_known_start(cluster, run, monkeypatch, handshake_s, is_complete):
     dial = cluster._dial
@@ -169,7 +166,6 @@ def test_leader_that_is_only_distant_has_a_known_start(cluster, run, monkeypatch
     assert run(scenario()).is_complete is is_complete
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("back", [0, 2])
 @pytest.mark.parametrize(
     ("before", "shown"),
@@ -195,7 +191,6 @@ def test_late_leader_replays_only_future_records_that_may_be_new(cluster, run, b
     run(scenario())
 
 
-@pytest.mark.slow
 def test_doubt_about_the_metadata_says_that_the_other_brokers_were_late(cluster, run):
     async def scenario():
         cluster.hung = {2, 3}

@@ -86,6 +86,7 @@ def test_following_tail_shows_the_readable_records_at_once_and_is_incomplete_unt
     run_virtual(run(), monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("start", "first"), [(EARLIEST, 0), (LastRecords(2), 5)])
 def test_following_tail_becomes_complete_if_the_isr_recovers_just_before_its_first_fetch(
     start: Start, first: int, monkeypatch: pytest.MonkeyPatch

@@ -157,6 +157,7 @@ async def test_value_edited_for_resend_is_encoded_with_its_original_schema(
     assert draft.apply_edits({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
 
 
+@pytest.mark.slow
 async def test_reencoding_a_protobuf_value_with_an_unknown_field_is_marked_as_lossy(
     stub: StubRegistry,
 ) -> None:

@@ -18,6 +18,8 @@ from tests.support.clusters.simulated.partition import NOW_MS
 from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 
+pytestmark = pytest.mark.slow
+
 KEY = b"c43"
 PARTITIONS = 4
 EXPECTED = partition_for_key("murmur2", KEY, PARTITIONS)
@@ -63,7 +65,6 @@ def search(
     return run_virtual(run(), monkeypatch)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("follows", [False, True])
 def test_key_search_reads_the_other_partitions_if_the_predicted_partition_has_no_match(
     monkeypatch: pytest.MonkeyPatch, follows: bool
@@ -79,7 +80,6 @@ def test_partitioner_restricts_each_topic_to_the_partition_of_the_key(
     assert (values, view.topics[1].partitions_read) == ([b"paid", b"ordered"], (EXPECTED,))
 
 
-@pytest.mark.slow
 def test_topic_is_listed_as_having_no_matches_after_all_its_partitions_are_searched(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -91,7 +91,6 @@ def test_topic_is_listed_as_having_no_matches_after_all_its_partitions_are_searc
     )
 
 
-@pytest.mark.slow
 def test_topic_is_not_listed_as_having_no_matches_if_only_one_of_its_partitions_is_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -159,6 +159,7 @@ def test_two_concurrent_processes_download_sandbox_jars_once(
     assert len(repository.requested_jars) == 3
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("settings")
 def test_jar_download_error_gives_the_install_command_if_the_jgo_package_is_missing(
     monkeypatch: pytest.MonkeyPatch,
@@ -168,6 +169,7 @@ def test_jar_download_error_gives_the_install_command_if_the_jgo_package_is_miss
         jars.class_path("kafka", lambda _: None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", VERSIONS)
 def test_lock_file_of_each_kafka_version_lists_the_broker_and_logging_jars_with_checksums(
     version: str,
@@ -179,12 +181,14 @@ def test_lock_file_of_each_kafka_version_lists_the_broker_and_logging_jars_with_
     assert any("slf4j-simple" in str(jar.path) or "slf4j-reload4j" in str(jar.path) for jar in found)
 
 
+@pytest.mark.slow
 def test_sandbox_has_exactly_one_jar_lock_file_per_downloadable_release() -> None:
     there = {path.name for path in (Path(locked_jars.__file__).parent / "locks").iterdir()}
     releases = {CONNECT_RELEASE, *AGENT_RELEASES.values(), *map(release_name, VERSIONS)}
     assert there == {f"{release}.lock.toml" for release in releases}
 
 
+@pytest.mark.slow
 def test_sandbox_jar_lock_files_contain_no_urls() -> None:
     for file in (Path(locked_jars.__file__).parent / "locks").iterdir():
         assert "://" not in file.read_text()

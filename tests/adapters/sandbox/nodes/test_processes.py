@@ -82,6 +82,7 @@ def test_sandbox_process_is_started_in_a_new_unix_session(sleeper: ProcessIdenti
     assert os.getsid(sleeper.pid) == sleeper.pid
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("each_python_build")
 def test_sigterm_stops_a_sandbox_process_even_if_its_parent_ignores_and_blocks_sigterm(
     tmp_path: Path,

@@ -94,6 +94,7 @@ def test_sandbox_secret_files_are_readable_only_by_the_owner(prepared: tuple[Pat
     ] == []
 
 
+@pytest.mark.slow
 def test_sandbox_keeps_its_passwords_when_security_setup_runs_again(
     prepared: tuple[Path, SandboxState],
 ) -> None:

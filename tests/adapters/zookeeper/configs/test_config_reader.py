@@ -39,6 +39,7 @@ from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.team import age_files
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("role", Role)
 async def test_every_process_follows_the_znodes_and_defaults_without_credentials(lab, role, tmp_path):
     (credentials := tmp_path / "zk.properties").write_text("zookeeper.auth=digest:admin:secret")
@@ -68,6 +69,7 @@ async def test_new_consoles_and_status_ask_no_broker_while_zookeeper_seems_down(
     assert await lab.run(Role.WATCH) == (WITHHELD if fault == "no quorum" else FROM_BROKER)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("role", Role)
 @pytest.mark.parametrize("fault", ["refused", "hung", "no quorum"])
 async def test_no_role_asks_a_broker_once_a_readable_ensemble_has_failed(lab, fault, role, monkeypatch):
@@ -78,6 +80,7 @@ async def test_no_role_asks_a_broker_once_a_readable_ensemble_has_failed(lab, fa
     assert lab.blocking_requests == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("role", "purpose"),
     [(Role.COMMAND, Purpose.AUTOMATIC), (Role.COMMAND, Purpose.ESSENTIAL), (Role.CONSOLE, Purpose.ESSENTIAL)],
@@ -100,6 +103,7 @@ async def test_command_or_plan_reads_from_a_broker_without_a_quorum_only_if_the_
     assert lab.blocking_requests == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["refused", "hung", "no quorum"])
 async def test_stop_probe_asks_no_broker_once_a_readable_ensemble_has_failed(lab, fault, monkeypatch):
     await lab.run(Role.COMMAND)
@@ -127,6 +131,7 @@ async def test_console_asks_a_broker_only_on_request_if_zookeeper_is_out_of_reac
     assert fault != "off" or not lab.zookeeper.connections
 
 
+@pytest.mark.slow
 async def test_refusing_ensemble_counts_as_out_of_reach_once_a_broker_has_read_from_it(lab, monkeypatch):
     inject("refused", lab, monkeypatch)
 
@@ -137,6 +142,7 @@ async def test_refusing_ensemble_counts_as_out_of_reach_once_a_broker_has_read_f
     ]
 
 
+@pytest.mark.slow
 async def test_silent_ensemble_that_an_earlier_run_could_read_is_no_firewall(lab, monkeypatch):
     await lab.run(Role.COMMAND)
     inject("firewall", lab, monkeypatch)
@@ -222,6 +228,7 @@ def test_discovery_skips_only_the_loopback_address_of_a_remote_broker(connect, t
     assert str(None if isinstance(found, str) else found) == expected
 
 
+@pytest.mark.slow
 async def test_recreated_topic_does_not_get_the_saved_values_of_its_predecessor(lab, monkeypatch):
     inject("off", lab, monkeypatch)
     for topic_id, purpose, expected in (
@@ -235,6 +242,7 @@ async def test_recreated_topic_does_not_get_the_saved_values_of_its_predecessor(
                 assert await min_isr(lookup) == expected
 
 
+@pytest.mark.slow
 async def test_source_of_a_clone_never_comes_from_saved_values(lab, monkeypatch):
     await lab.run(Role.CONSOLE)
     inject("refused", lab, monkeypatch)
@@ -263,6 +271,7 @@ async def test_backlog_of_notifications_is_listed_once_until_it_changes(lab):
         assert await changed_topics(link) == {"600"}
 
 
+@pytest.mark.slow
 async def test_response_at_the_end_of_an_outage_is_not_taken_for_a_firewall(lab, monkeypatch, tmp_path):
     has_persistent_state()
     age_files(tmp_path, hours=1)

@@ -41,6 +41,7 @@ async def test_job_reads_its_configs_from_zookeeper(lab):
     assert lab.blocking_requests == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", SILENCES)
 async def test_jobs_skip_their_reads_until_the_state_directory_has_lasted(lab, fault, monkeypatch, tmp_path):
     inject(fault, lab, monkeypatch)
@@ -73,6 +74,7 @@ async def test_job_asks_a_broker_if_zookeeper_responds_or_is_not_discovered(lab,
     assert await plan(lab, is_job=True) == FROM_BROKER
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", SILENCES)
 async def test_what_the_user_asks_for_is_sent_from_a_new_state_directory(lab, fault, monkeypatch):
     inject(fault, lab, monkeypatch)
@@ -108,6 +110,7 @@ async def test_producer_asks_a_broker_if_zookeeper_responds_without_admitting_it
     assert await plan(lab, is_job=True, needs_discovery=True) == FROM_BROKER
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["refused", "firewall"])
 @pytest.mark.parametrize("witness", ["broker", "user"])
 async def test_job_reads_once_someone_has_vouched_for_zookeeper(lab, fault, witness, monkeypatch):

@@ -41,6 +41,7 @@ async def reached(lab):
     return lab
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", OUTAGES)
 async def test_config_get_blocks_no_handler_once_a_reached_ensemble_fails(reached, fault, monkeypatch):
     inject(fault, reached, monkeypatch)
@@ -60,18 +61,21 @@ async def test_change_is_sent_during_an_outage_only_if_the_user_insists(reached,
     assert await changes(reached, api, configs_from_brokers=True)
 
 
+@pytest.mark.slow
 async def test_change_that_does_not_need_zookeeper_is_sent_during_an_outage(reached, monkeypatch):
     inject("refused", reached, monkeypatch)
     assert not await changes(reached)
     assert await changes(reached, ApiKey.OFFSET_COMMIT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["refused", "hung", "firewall", "sasl", "tls only", "denied", "off"])
 async def test_change_is_sent_where_the_ensemble_was_never_reached(lab, fault, monkeypatch):
     inject(fault, lab, monkeypatch)
     assert [await changes(lab), await changes(lab)] == [True, True]
 
 
+@pytest.mark.slow
 async def test_first_change_goes_ahead_of_the_session_that_makes_a_later_outage_evident(lab, monkeypatch):
     is_released = asyncio.Event()
     serve = lab.zookeeper._session
@@ -92,6 +96,7 @@ async def test_first_change_goes_ahead_of_the_session_that_makes_a_later_outage_
     assert not await changes(lab)
 
 
+@pytest.mark.slow
 async def test_first_change_does_not_take_a_foreign_ensemble_for_its_own(lab, monkeypatch):
     inject("other cluster", lab, monkeypatch)
     assert await changes(lab)
@@ -140,6 +145,7 @@ async def test_second_outage_counts_again_after_a_retry(reached, monkeypatch):
     assert not await changes(reached)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_state_directory", [True, False])
 async def test_console_sends_changes_again_after_a_retry(lab, has_state_directory, monkeypatch, tmp_path):
     if not has_state_directory:
@@ -168,6 +174,7 @@ async def test_route_saved_by_0_7_0_still_applies(lab, state, is_evidence, monke
     assert await changes(lab) is not is_evidence
 
 
+@pytest.mark.slow
 async def test_changes_of_one_command_share_one_check_of_a_healthy_ensemble(reached, monkeypatch):
     monkeypatch.setattr(reached.zookeeper, "_srvr", srvr := Mock(return_value=b"Mode: standalone\n"))
     reached.cluster.received.clear()
@@ -187,6 +194,7 @@ async def given(lab):
         yield lookup.config_readers
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 async def test_given_address_that_fails_is_evidence_only_after_it_has_worked_and_until_a_retry(lab):
     async def is_lost():
@@ -216,6 +224,7 @@ def load_producer_ids(lab, *, after):
     lab.cluster._response = partial(response, lab.cluster._response)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fault", "has_ids"), [("refused", False), ("refused", True), ("none", False)])
 async def test_producer_fails_at_once_only_if_an_outage_leaves_the_broker_without_ids(
     reached, fault, has_ids, monkeypatch

@@ -73,11 +73,13 @@ async def test_retry_ends_the_wait_but_time_does_not(lab, status, history, fault
     assert [await status(), await status()] == [FROM_BROKER] * 2
 
 
+@pytest.mark.slow
 async def test_port_that_has_always_refused_is_tried_after_twelve_hours(lab, status, monkeypatch):
     inject("refused", lab, monkeypatch)
     assert [await status(hours) for hours in (0, 11, 2, 0)] == [WITHHELD, WITHHELD, FROM_BROKER, FROM_BROKER]
 
 
+@pytest.mark.slow
 async def test_retry_ends_the_wait_for_a_port_that_has_always_refused(lab, status, monkeypatch):
     inject("refused", lab, monkeypatch)
     assert await status() == WITHHELD
@@ -85,12 +87,14 @@ async def test_retry_ends_the_wait_for_a_port_that_has_always_refused(lab, statu
     assert await status() == FROM_BROKER
 
 
+@pytest.mark.slow
 async def test_trial_that_proves_nothing_restarts_the_wait(lab, status, monkeypatch):
     inject("refused", lab, monkeypatch)
     lab.topic_configs = {}
     assert [await status(hours) for hours in (0, 13, 11, 2)] == [WITHHELD, "denied", WITHHELD, "denied"]
 
 
+@pytest.mark.slow
 async def test_no_broker_is_tried_while_another_has_an_unanswered_request(lab, status, monkeypatch):
     inject("refused", lab, monkeypatch)
     await status()
@@ -102,6 +106,7 @@ async def test_no_broker_is_tried_while_another_has_an_unanswered_request(lab, s
     assert lab.blocking_requests == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["hung", "no quorum"])
 async def test_evident_outage_never_expires(lab, status, fault, monkeypatch):
     inject(fault, lab, monkeypatch)
@@ -137,6 +142,7 @@ async def test_silent_tunnel_that_never_worked_means_no_access(lab, status, monk
     assert [await status(), await status(via=Relay("jump"))] == [WITHHELD, FROM_BROKER]
 
 
+@pytest.mark.slow
 async def test_config_get_ends_the_wait_for_an_ensemble_that_was_never_reached(lab, status, monkeypatch):
     inject("refused", lab, monkeypatch)
     assert await status() == WITHHELD
@@ -235,6 +241,7 @@ async def test_ensemble_that_requires_sasl_is_checked_before_a_broker_is_asked(
     assert await status() == WITHHELD
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_old_flag", [False, True])
 @pytest.mark.parametrize("fault", ["refused", "firewall"])
 async def test_tls_port_that_was_never_reached_is_no_outage(lab, status, fault, has_old_flag, monkeypatch):
@@ -287,6 +294,7 @@ async def lose_ensemble(lab, lookup, monkeypatch):
     assert await min_isr(lookup) == WITHHELD
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("change", "expected"), [("address", FROM_ZNODES), ("tls", FROM_BROKER)])
 async def test_running_watch_follows_an_ensemble_that_has_moved(lab, change, expected, monkeypatch):
     async with FakeServer(lab.zookeeper.tree) as new, lab.process(Role.WATCH) as watch:

@@ -262,6 +262,7 @@ async def test_zookeeper_digest_credentials_are_sent(server: FakeServer, opened:
     assert b"ann:secret" in server.auth[0]
 
 
+@pytest.mark.slow
 async def test_zookeeper_reads_fail_after_a_disconnect_until_the_session_reconnects(
     server: FakeServer, opened: Opened
 ) -> None:

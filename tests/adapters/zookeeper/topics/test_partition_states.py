@@ -50,6 +50,7 @@ def one_by_one(response: bytes) -> list[object]:
     return columns(partition_states._decode_individually(response, len(BEFORE)))
 
 
+@pytest.mark.slow
 def test_well_formed_partition_states_are_decoded_in_bulk_rather_than_one_by_one(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -233,6 +233,7 @@ def test_reading_all_topics_is_split_into_zookeeper_requests_of_limited_size() -
     assert wide == [range(2_000), range(2_000, 4_000), range(4_000, 5_000)]
 
 
+@pytest.mark.slow
 def test_large_topic_is_assembled_from_several_zookeeper_responses() -> None:
     store = TopicStore()
     node = topic([[1, 2]] * (NODES_PER_REQUEST + 500))

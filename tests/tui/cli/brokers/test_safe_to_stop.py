@@ -194,6 +194,7 @@ async def test_safe_to_stop_json_includes_the_verdict_and_the_blocking_partition
     }
 
 
+@pytest.mark.slow
 async def test_safe_to_stop_with_wait_exits_0_once_the_broker_becomes_safe_to_stop(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -74,6 +74,7 @@ def test_only_the_first_run_reports_a_change(report, line):
     assert (second.changed, second.error, "Changed" in second.text) == (False, None, False)
 
 
+@pytest.mark.slow
 def test_refused_change_is_no_change_and_a_lost_one_is_unknown(report, kafka):
     refused = report("topic create new --read-only", 3)
     assert (refused.changed, refused.changes[0]["outcome"]["state"], bool(refused.error)) == (
@@ -119,6 +120,7 @@ def test_dry_run_sends_no_validation_that_could_do_harm(report, kafka, mode, opt
     )
 
 
+@pytest.mark.slow
 def test_existing_topic_is_compared_with_the_request(report):
     create = "topic create orders --if-not-exists --replication-factor 2"
     assert report(f"{create} --partitions 2 --config retention.ms=01000").differences == []
@@ -165,6 +167,7 @@ def test_comparison_survives_a_closed_connection(report, kafka):
     assert report("topic create orders --if-not-exists --partitions 2").differences == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("release", "is_sent"), [("3.0", False), ("3.2", False), ("3.3-3.4", True)])
 def test_dry_run_avoids_kraft_releases_that_ignore_validate_only(report, kafka, release, is_sent):
     kafka.admin.identity = AsyncMock(
@@ -175,6 +178,7 @@ def test_dry_run_avoids_kraft_releases_that_ignore_validate_only(report, kafka, 
     assert report("topic alter orders --partitions 3 --dry-run").validated is is_sent
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("option", "waits"), [("", True), ("--timeout 10", False)])
 def test_typed_timeout_limits_the_wait_for_a_quota(report, kafka, option, waits):
     throttled = ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED, throttled_s=20)
@@ -182,6 +186,7 @@ def test_typed_timeout_limits_the_wait_for_a_quota(report, kafka, option, waits)
     assert ("Waiting 20s" in report(f"topic create new {option}", 1).text) is waits
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["--confirm orders", "--dry-run"])
 def test_deletion_without_a_prompt_does_not_wait_for_every_replica(report, monkeypatch, option):
     monkeypatch.setattr("ktui.adapters.changes.disputes.describe_on_all_brokers", thorough := AsyncMock())
@@ -258,6 +263,7 @@ def test_several_topics_are_created_once_each(report, kafka):
     assert [len(kafka.describe(name).partitions) for name in ("one", "two")] == [2, 2]
 
 
+@pytest.mark.slow
 def test_no_topic_is_created_if_one_of_the_names_is_taken_or_invalid(kafka):
     assert run("topic create one orders") == 1
     for names in ("a/b", "a.b a_b"):
@@ -266,6 +272,7 @@ def test_no_topic_is_created_if_one_of_the_names_is_taken_or_invalid(kafka):
     assert "one" not in kafka.topics
 
 
+@pytest.mark.slow
 def test_existing_topics_among_several_are_skipped_and_compared(report, kafka):
     result = report("topic create orders one --partitions 7 --if-not-exists")
     assert (result.changed, len(kafka.describe("one").partitions)) == (True, 7)

@@ -138,6 +138,7 @@ def test_each_option_reaches_the_deletion_of_every_topic(planned, deletion, opti
     assert list(deletions) == [DeleteTopic(name, **fields) for name in RECORDS]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "fields", "configs"),
     [
@@ -157,6 +158,7 @@ def test_each_option_reaches_the_config_change_of_every_topic(kafka, planned, li
     assert kafka.configs == {"orders": OVERRIDES, "tmp.a": configs, "tmp.b": configs}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "code"),
     [

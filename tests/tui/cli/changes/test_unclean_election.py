@@ -78,6 +78,7 @@ def test_unclean_election_reports_a_missing_permission_before_sending_anything(
     assert kafka.changes == []
 
 
+@pytest.mark.slow
 def test_unclean_election_reports_an_unknown_number_of_lost_records_as_json_null(
     kafka: SimulatedCluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -141,6 +141,7 @@ def test_doctor_warns_that_the_dot_in_a_protected_topic_pattern_is_literal() -> 
     assert not list(guard_lines(ConnectionConfig()))
 
 
+@pytest.mark.slow
 def test_doctor_shows_how_many_topics_each_protected_pattern_matches(tmp_path: Path) -> None:
     with Foreign() as server:
         config = profile("a", server.address, 'protected_topics = ["orders.*", "ord*"]')
@@ -186,6 +187,7 @@ zookeeper = "h:1"
 """
 
 
+@pytest.mark.slow
 def test_support_bundle_contains_the_doctor_output_and_redacted_settings(tmp_path: Path) -> None:
     from ktui.tui.profiles.config import config_path
 

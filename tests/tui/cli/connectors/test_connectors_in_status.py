@@ -121,6 +121,7 @@ async def test_status_has_no_connectors_section_if_no_connect_worker_is_configur
     assert "Connectors" not in capsys.readouterr().out
 
 
+@pytest.mark.slow
 async def test_status_looks_up_the_start_time_of_each_connector_failure_only_once(
     stub: StubWorker, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -95,6 +95,7 @@ async def test_offset_export_fails_if_acls_hide_the_offsets_of_a_consumed_topic(
         await export_offsets(ConnectionConfig(), ["audit"], ["orders"])
 
 
+@pytest.mark.slow
 async def test_offset_export_and_reset_warn_that_acls_may_hide_offsets(
     kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -112,6 +113,7 @@ async def test_offset_export_and_reset_warn_that_acls_may_hide_offsets(
     assert "topics that you are not authorized to describe will not be reset" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 async def test_exported_offsets_can_be_used_as_the_input_file_of_a_later_reset(
     kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
@@ -145,6 +147,7 @@ async def test_multi_group_reset_changes_nothing_if_any_group_has_members(
     assert kafka.groups["audit"] == kafka.groups["billing"] == {("orders", 0): 9, ("orders", 1): 9}
 
 
+@pytest.mark.slow
 async def test_multi_group_reset_changes_nothing_if_permission_on_one_group_is_missing(
     kafka: SimulatedCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:

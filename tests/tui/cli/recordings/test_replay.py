@@ -121,6 +121,7 @@ def test_replay_of_a_truncated_recording_prints_a_warning_and_exits_0(path: Path
     assert "3 of 3 up" in done.stdout
 
 
+@pytest.mark.slow
 def test_replay_of_a_corrupt_recording_prints_the_byte_position_and_exits_1(
     path: Path, recorded: bytes
 ) -> None:
@@ -134,6 +135,7 @@ def test_replay_of_a_corrupt_recording_prints_the_byte_position_and_exits_1(
     assert done.stdout.startswith("Recording")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("content", "message"),
     [(b"", "is empty"), (b"#!/bin/sh", "is not a ktui recording"), (None, "No such file")],

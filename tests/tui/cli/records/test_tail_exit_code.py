@@ -72,6 +72,7 @@ def end_later(log: SimulatedPartition, seconds: float) -> None:
     asyncio.get_running_loop().call_later(seconds, lambda: log.end_transaction(commit=True))
 
 
+@pytest.mark.slow
 @EVERY_READ
 async def test_records_of_an_open_transaction_are_not_missing_and_not_awaited(run, log, spec):
     log.begin_transaction()
@@ -119,6 +120,7 @@ async def test_only_committed_records_are_read_past_an_open_transaction(run, log
     }
 
 
+@pytest.mark.slow
 async def test_one_partition_is_awaited_while_another_is_read_past_its_open_transaction(run, cluster, log):
     other = cluster.topics["orders"][1]
     other.leader = log.leader
@@ -253,6 +255,7 @@ async def test_second_run_is_advised_only_if_it_can_help(run, cluster, log, capf
     assert f"The result is incomplete. {advice}" in capfd.readouterr().err
 
 
+@pytest.mark.slow
 async def test_advice_behind_a_transaction_names_the_options_that_help(run, cluster, log, capfd):
     log.begin_transaction()
     log.append(PLAIN)
@@ -276,6 +279,7 @@ async def last_offsets(cluster: TwoBrokerCluster, capfd: pytest.CaptureFixture[s
     return [record["offset"] for record in printed if record["partition"] == 0]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("run")
 @pytest.mark.parametrize("count", [1, 2, 3, 4, 5, 6, 9, 20])
 async def test_last_records_count_the_committed_ones_behind_an_open_transaction(cluster, log, capfd, count):
@@ -287,6 +291,7 @@ async def test_last_records_count_the_committed_ones_behind_an_open_transaction(
     assert await last_offsets(cluster, capfd, count) == [0, 1, 2, 3, 4, 8, 9, 10, 11][-count:]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("run")
 @pytest.mark.parametrize("count", [1, 3, 4, 20])
 async def test_last_records_count_those_that_a_wait_releases(cluster, log, capfd, count):

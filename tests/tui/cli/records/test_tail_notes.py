@@ -76,6 +76,7 @@ def test_tail_reports_a_second_unreadable_partition_while_the_first_is_still_unr
     assert reported == {1: "orders-2:", 5: "orders-3:", 9: "orders-3:"}
 
 
+@pytest.mark.slow
 def test_tail_summary_does_not_repeat_an_earlier_notice(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -125,6 +126,7 @@ def test_short_backlog_is_not_reported() -> None:
     assert not any(notes.take(view, 5 * step) for step, view in enumerate(views))
 
 
+@pytest.mark.slow
 async def test_rate_limit_is_named_as_the_cause_of_a_backlog_in_the_console_too() -> None:
     cluster = TwoBrokerCluster()
     (log,) = cluster.create("orders")

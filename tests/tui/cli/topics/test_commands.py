@@ -354,6 +354,7 @@ async def test_topic_delete_asks_for_each_name_on_a_terminal(
     assert prompt.count("Type the topic name") == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("typed", ["a\nbb\n", "a\n", "", "a\nyes\n"])
 async def test_multi_topic_delete_deletes_nothing_if_a_name_is_mistyped(
     two: Stage, typed: str, monkeypatch: pytest.MonkeyPatch
@@ -365,6 +366,7 @@ async def test_multi_topic_delete_deletes_nothing_if_a_name_is_mistyped(
     assert two.kafka.changes == []
 
 
+@pytest.mark.slow
 async def test_multi_topic_delete_deletes_nothing_if_a_topic_is_protected(two: Stage) -> None:
     with pytest.raises(GuardError, match="b is protected"):
         await delete_topics(ConnectionConfig(protected_topics=("b",)), ["a", "b"], ["a", "b"])

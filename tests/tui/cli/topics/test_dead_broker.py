@@ -16,6 +16,8 @@ from ktui.tui.cli.topics.describing import describe_topics
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.support.clusters.foreign import refusing
 
+pytestmark = pytest.mark.slow
+
 INVALID_REQUEST = 42
 
 
@@ -44,7 +46,6 @@ async def test_no_partition_is_unavailable_while_a_controller_could_replace_the_
     assert json.loads(capsys.readouterr().out)["problems"] == []
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("no_controller")
 async def test_topic_list_and_describe_report_the_same_offline_partitions_as_status(
     target: ConnectionConfig, capsys: pytest.CaptureFixture[str]
@@ -66,7 +67,6 @@ async def test_topic_list_and_describe_report_the_same_offline_partitions_as_sta
     assert described["partitions"][index]["offline_replicas"] == [2]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("no_controller")
 async def test_topic_list_warns_of_frozen_metadata_when_there_is_no_controller(
     target: ConnectionConfig, capsys: pytest.CaptureFixture[str]

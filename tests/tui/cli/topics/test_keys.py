@@ -147,6 +147,7 @@ def test_topic_keys_marks_a_key_as_not_decoded_if_its_schema_id_is_not_in_the_re
         assert "8" in json.loads(run("json", schema_registry=registry.url))["keys"][0]["not_decoded"]
 
 
+@pytest.mark.slow
 def test_key_counts_are_unknown_if_an_open_transaction_blocks_all_records(
     log: SimulatedPartition, run: Run
 ) -> None:

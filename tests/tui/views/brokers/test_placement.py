@@ -164,6 +164,7 @@ async def test_enter_on_a_rack_lists_the_partitions_on_any_of_its_brokers() -> N
         await ui.until(lambda: "audit on 33 brokers  2 partitions" in ui.text)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("dead", "width", "expected"),
     [(5, 40, "✕ rack b: 5 of 33 not up"), (5, 16, "✕ b: 5 not up"), (33, 16, "✕ rack b")],

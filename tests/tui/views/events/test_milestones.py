@@ -55,5 +55,6 @@ def test_expanded_leader_election_event_lists_the_individual_leader_changes(
     assert [rows.index_of(rows.row(index).key) for index in range(rows.count)] == [*range(rows.count)]
 
 
+@pytest.mark.slow
 def test_event_export_contains_each_event_once(timeline: TimelineSnapshot) -> None:
     assert len([*export_json_lines(rows_of(timeline).chosen)]) == timeline.kept

@@ -415,6 +415,7 @@ def test_overview_chart_data_is_reused_while_the_message_rate_stays_at_zero() ->
     assert message_rate_history(rates({CLUSTER: (0.0,) * 40}, at=NOW + 10), drawn) is drawn
 
 
+@pytest.mark.slow
 def test_overview_shows_message_rates_as_lower_bounds_while_some_partitions_are_unreachable() -> None:
     cluster = samples.Cluster(samples.topic("payments", (2, 1)), samples.topic("orders", (2,)))
     for second in range(100):

@@ -3,6 +3,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.connectors.model import FAILED, Connector, ConnectorsSnapshot
 from ktui.adapters.groups.model import LagStatus
@@ -37,6 +39,7 @@ def texts(of: Topic, width: int, height: int, around: TopicDetailContext = CONTE
     return [plain(line).rstrip() for line in topic_lines(of, around, width, height)]
 
 
+@pytest.mark.slow
 def test_topic_details_count_all_unhealthy_partitions_even_if_only_a_few_are_listed() -> None:
     lost = topic(
         "orders", [partition(index, [2], [2], leader=-1) for index in range(3 * MAX_UNHEALTHY_SCANNED)]

@@ -60,6 +60,7 @@ async def test_reassignment_first_saves_a_rollback_file_with_the_original_replic
     assert str(path) in (cluster.state_directory / "audit.jsonl").read_text()
 
 
+@pytest.mark.slow
 async def test_reassignment_rollback_file_omits_replicas_that_are_still_being_added(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
@@ -96,6 +97,7 @@ async def test_plan_warns_of_an_inexact_rollback_file_if_running_reassignments_c
     assert any(warning.startswith("The rollback file may include replicas") for warning in plan.warnings)
 
 
+@pytest.mark.slow
 async def test_a_refused_reassignment_leaves_no_rollback_file(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:
@@ -173,6 +175,7 @@ async def test_manual_reassignment_is_refused_if_a_destination_would_exceed_the_
     assert (len(cluster.started), outcome.rollback_options[-2:]) == (2, ("--limit", "50"))
 
 
+@pytest.mark.slow
 async def test_manual_reassignment_without_a_limit_is_refused_only_if_it_would_fill_a_disk(
     executor: ChangeExecutor, cluster: ReassigningCluster
 ) -> None:

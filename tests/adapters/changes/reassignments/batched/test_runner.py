@@ -157,6 +157,7 @@ async def test_batched_reassignment_sets_the_destination_log_directory_before_st
     assert "Skipped orders-1: log directory /c of broker 4 is offline, cordoned or gone." in evidence.notes
 
 
+@pytest.mark.slow
 async def test_partition_is_not_reassigned_if_the_broker_refuses_its_log_directory(
     cluster: ReassigningCluster,
 ) -> None:

@@ -331,6 +331,7 @@ async def test_reassignment_rollback_file_omits_deleted_and_recreated_topics(
     assert evidence.rollback_options == ("--throttle", "5000", "--max-moves", "1", "--limit", "85")
 
 
+@pytest.mark.slow
 async def test_batched_reassignment_shows_one_pause_message_for_an_outage_with_varying_errors(
     cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:

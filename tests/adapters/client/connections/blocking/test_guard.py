@@ -111,6 +111,7 @@ def zookeeper_with(*brokers: int, cluster_id: str = CLUSTER_ID) -> guard.ReadReg
     return read
 
 
+@pytest.mark.slow
 async def test_repeated_commands_block_at_most_one_request_handler_per_broker_in_a_zookeeper_outage() -> None:
     async with stub_cluster(2) as cluster:
         cluster.zookeeper_up.clear()
@@ -256,6 +257,7 @@ async def test_hung_zookeeper_backed_request_fails_with_a_no_response_error_when
         assert unanswered_brokers(CLUSTER_ID) == [1]
 
 
+@pytest.mark.slow
 async def test_manual_retry_allows_exactly_one_more_zookeeper_backed_request_during_an_outage() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
@@ -281,6 +283,7 @@ async def test_controller_election_proves_that_zookeeper_is_back_unless_the_clus
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 1 + is_evidence
 
 
+@pytest.mark.slow
 async def test_zookeeper_backed_requests_resume_if_another_broker_responds_after_the_session_timeout(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -322,6 +325,7 @@ async def test_controller_change_does_not_unblock_requests_if_ktui_cannot_tell_w
             await describe(pool.link(2, Lane.BULK, timeout_s=5))
 
 
+@pytest.mark.slow
 async def test_zookeeper_backed_request_does_not_bypass_busy_brokers_via_the_bootstrap_address(
     state_directory: Path,
 ) -> None:
@@ -438,6 +442,7 @@ async def test_zookeeper_backed_requests_stay_blocked_if_the_outage_state_file_i
             await describe(link_to(pool))
 
 
+@pytest.mark.slow
 async def test_process_stops_at_its_first_unanswered_read_until_that_broker_is_dropped():
     async with stub_cluster(3) as cluster, pool_for(cluster) as pool:
         await give_up_on(cluster, link_to(pool))

@@ -35,6 +35,7 @@ def rows(state: TopicState) -> list[Partition]:
     return list(partitions(state.table))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("seed", range(4))
 def test_metadata_is_decoded_as_kio_decodes_it(version: int, seed: int) -> None:

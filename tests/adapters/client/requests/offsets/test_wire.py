@@ -76,6 +76,7 @@ def test_list_offsets_response_is_decoded_as_kio_decodes_it(version: int) -> Non
         assert result.answer.throttle_ms == (77 if version >= 2 else 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", VERSIONS)
 def test_corrupted_list_offsets_response_is_rejected_or_matches_kio(version: int) -> None:
     rng = random.Random(100 + version)
