@@ -13,6 +13,7 @@ import pytest
 
 def test_unmarked(): pass
 
+@pytest.mark.slow
 def test_slow(): pass
 
 @pytest.mark.integration
