@@ -1,4 +1,4 @@
-"""Conversion of `.proto` text to a descriptor, for registries that return no other format.
+"""Conversion of `.proto` text to a descriptor.
 
 No other module imports the parser. Type names are left unresolved: the descriptor pool looks them up from the
 innermost scope outwards, as protoc does. Services, reserved names and custom options are omitted, because
@@ -43,7 +43,10 @@ def parse_proto(text: str) -> Any:
         raise ValueError("nested too deeply") from error
     except Exception as error:
         raise ValueError(f"not a valid .proto file: {str(error).partition(chr(10))[0]}") from error
-    return _build_file(file)
+    try:
+        return _build_file(file)
+    except (LookupError, TypeError) as error:
+        raise ValueError(f"not a valid .proto file: unsupported value {error}") from error
 
 
 def deserialize_descriptor(serialized: str) -> Any:
@@ -170,6 +173,8 @@ def _fill_field(
             descriptor.default_value = _format_default(descriptor, option.value)
         elif option.name == "json_name":
             descriptor.json_name = _format_option_value(option.value)
+        elif option.name == "packed":
+            descriptor.options.packed = _format_option_value(option.value) == "true"
     _apply_features(descriptor, field.options)
 
 

@@ -19,6 +19,7 @@ from google.protobuf import descriptor_pb2, descriptor_pool, json_format, messag
 
 from ktui.adapters.common.decoded_text import DecodedPayloads, SchemaReader
 from ktui.adapters.common.exact_json import dump_exact_json
+from ktui.adapters.common.extras import requires_extra
 from ktui.adapters.common.json_columns import dump_plain_json
 from ktui.adapters.common.schema_ids import type_reference
 from ktui.adapters.records.decoding.connect_types import convert, read_logical
@@ -235,7 +236,7 @@ def _add_to_pool(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
     try:
         data = base64.b64decode(schema.text, validate=True)
     except binascii.Error:
-        raise ValueError("this registry does not return Protobuf descriptors (format=serialized)") from None
+        raise ValueError(f"compiling it {requires_extra('registry')}") from None
     file = descriptor_pb2.FileDescriptorProto.FromString(data)
     file.name = name
     # Drop missing imports, which may only define options. The pool reports any type that is really missing.

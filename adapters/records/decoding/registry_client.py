@@ -4,18 +4,20 @@ Schemas are fetched with `GET /schemas/ids/{id}`, `/schemas/guids/{guid}` (Confl
 `/subjects/{subject}/versions/{version}`. The last uses `deleted=true`, because records outlive the subjects
 that their schemas refer to.
 
-With `format=serialized`, a Protobuf schema is returned as a base64 FileDescriptorProto, although some
-registries still return the `.proto` text. For other schema types, that parameter causes an internal error in
-many releases of Confluent's registry, so each schema is requested without it first.
+A Protobuf schema is compiled from its text. With `format=serialized`, some registries return a base64
+FileDescriptorProto instead, which is only the fallback: Karapace's has wrong maps and optional fields, and no field
+options. For other schema types, that parameter causes an internal error in many releases of Confluent's registry.
 """
 
 from __future__ import annotations
 
 import base64
 import json
+import threading
 import urllib.parse
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import lru_cache
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
@@ -39,6 +41,8 @@ _FORBIDDEN: Final = 403
 _NOT_FOUND: Final = 404
 _SLASH: Final = "%2F"
 _BYTE_ORDER_MARK: Final = "\ufeff"
+_COMPILER_LOCK: Final = threading.Lock()
+"""Makes threads that need the same import compile it only once."""
 
 
 class SubjectSchemaId(NamedTuple):
@@ -199,7 +203,7 @@ class RegistryClient:
         if kind == JSON and not is_whole:
             return Schema(kind, text)  # Decoding JSON needs no schema, and its references may be gone.
         if kind == PROTOBUF:
-            text = self._fetch_descriptor(what, path, query, text)
+            text = self._descriptor(what, path, query, text)
         references = []
         for reference in response.get("references") or ():
             subject = urllib.parse.quote(str(reference.get("subject")), safe="")
@@ -210,13 +214,27 @@ class RegistryClient:
         rules = tuple(_producer_rules(response.get("ruleSet") or {})) if is_whole else ()
         return Schema(kind, text, tuple(references), writing_rules=rules)
 
-    def _fetch_descriptor(self, what: str, path: str, query: Query, text: str) -> str:
-        """Fetch a base64 Protobuf descriptor, or compile one from `text` if the registry returns none."""
+    def _descriptor(self, what: str, path: str, query: Query, text: str) -> str:
+        """Return the base64 descriptor of a Protobuf schema, and ask the registry only if `text` does not compile."""
+        if is_base64(text):
+            return text
+        try:
+            with _COMPILER_LOCK:
+                return _compile_descriptor(text)
+        except ImportError:  # Without the extra, the text is unusable. The decoder reports that.
+            return self._fetch_descriptor(what, path, query) or text
+        except InvalidSchemaError:
+            if serialized := self._fetch_descriptor(what, path, query):
+                return serialized
+            raise
+
+    def _fetch_descriptor(self, what: str, path: str, query: Query) -> str | None:
+        """Fetch the registry's base64 descriptor of a Protobuf schema, or return None if it has none."""
         try:
             serialized = _schema_text(self.request_object(what, path, (*query, ("format", "serialized"))))
         except RegistryError:
-            serialized = text
-        return serialized if is_base64(serialized) else _compile_descriptor(text)
+            return None
+        return serialized if is_base64(serialized) else None
 
     def request_object(self, what: str, path: str, query: Query = (), sent: object = None) -> dict[str, Any]:
         """Send a request and return its JSON object. Raises `RegistryError` if the response is not an object."""
@@ -328,15 +346,15 @@ def is_base64(text: str) -> bool:
     return True
 
 
+@lru_cache(maxsize=_MAX_REFERENCES)
 def _compile_descriptor(text: str) -> str:
-    """Compile `.proto` text to a base64 descriptor.
+    """Compile `.proto` text to a base64 descriptor. Raises InvalidSchemaError, or ImportError without the extra.
 
-    This takes several tenths of a second, so it runs in the fetching thread.
+    This takes several tenths of a second, so it runs in the fetching thread. The versions of a schema usually have
+    the same imports, so the results are cached.
     """
-    try:
-        from ktui.adapters.records.decoding.proto_text import parse_proto
-    except ImportError:
-        return text  # Without the extra, the schema is unusable. The decoder reports that.
+    from ktui.adapters.records.decoding.proto_text import parse_proto
+
     try:
         return base64.b64encode(parse_proto(text).SerializeToString()).decode()
     except ValueError as error:

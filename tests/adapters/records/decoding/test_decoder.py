@@ -115,8 +115,8 @@ def serialized(file: descriptor_pb2.FileDescriptorProto) -> str:
 
 def add_protobuf(stub: StubRegistry) -> None:
     references = [{"name": "shared/item.proto", "subject": "item", "version": 1}]
-    stub.add(5, "text that is not asked for", "PROTOBUF", references)
-    stub.responses["/subjects/item/versions/1"] = {"schema": "the same", "schemaType": "PROTOBUF"}
+    stub.add(5, "text that does not compile!", "PROTOBUF", references)
+    stub.responses["/subjects/item/versions/1"] = {"schema": "the same!", "schemaType": "PROTOBUF"}
     stub.descriptors = {
         "/schemas/ids/5": serialized(descriptor()),
         "/subjects/item/versions/1": serialized(item_descriptor()),

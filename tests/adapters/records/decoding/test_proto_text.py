@@ -74,6 +74,7 @@ def test_proto_parser_builds_a_descriptor_for_every_kind_of_field() -> None:
         found[field.name] = (kinds.Label.Name(field.label).removeprefix("LABEL_").lower(), name, field.number)
     assert found == FIELDS
     assert out.fields_by_name["text"].default_value == 'a"b//no'
+    assert out.fields_by_name["many"].is_packed
     assert out.fields_by_name["d"].default_value == float("-inf")
     assert [field.name for field in out.oneofs_by_name["choice"].fields] == ["one", "two", "kk"]
     assert out.enum_types_by_name["E"].values_by_name["HEX"].number == 16

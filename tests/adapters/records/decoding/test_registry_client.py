@@ -10,6 +10,7 @@ import pytest
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.registry_client import (
+    InvalidSchemaError,
     RegistryClient,
     RegistryNotFoundError,
     RegistryResponseLostError,
@@ -17,8 +18,8 @@ from ktui.adapters.records.decoding.registry_client import (
 from ktui.adapters.records.decoding.schemas import SchemaRegistry, UnavailableSchema
 from ktui.adapters.records.resend.loader import create_resend_draft
 from tests.adapters.records.decoding.avro_samples import framed
-from tests.adapters.records.decoding.registry_samples import GUID, WRITTEN
-from tests.adapters.records.decoding.stub_registry import GENERATIONS, Generation, StubRegistry
+from tests.adapters.records.decoding.registry_samples import GUID, KARAPACE_PROTOBUF, WRITTEN
+from tests.adapters.records.decoding.stub_registry import GENERATIONS, KARAPACE, Generation, StubRegistry
 from tests.support.records import record
 
 
@@ -193,3 +194,42 @@ async def test_apicurio_protobuf_record_keeps_its_message_name_prefix_when_edite
         )
         assert json.loads(draft.texts["value"]) == {"shop": "c2"}
         assert draft.value.serialize('{"shop": "c3"}') == before + b"\x0a\x02c3"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "payload", "content"),
+    [
+        ("map", b"\x12\x06\x0a\x01a\x12\x01b", {"tags": {"a": "b"}}),
+        ("optional", b"\x10\x00", {"qty": 0}),
+        ("proto2", b"\x10\x02\x1a\x02\x01\x02", {"qty": 2, "r": [1, 2]}),
+    ],
+)
+async def test_protobuf_is_read_and_written_by_its_text_although_karapace_has_a_descriptor(
+    name: str, payload: bytes, content: dict[str, object]
+) -> None:
+    text, descriptor = KARAPACE_PROTOBUF[name]
+    value = framed(1, b"\x00\x0a\x01x" + payload)
+    with StubRegistry(KARAPACE) as stub:
+        stub.add(1, text, "PROTOBUF")
+        stub.descriptors["/schemas/ids/1"] = descriptor
+        assert json.loads((await read(stub, value)).text) == {"id": "x", **content}
+        assert stub.received == ["/schemas/ids/1"]
+        draft = await create_resend_draft(
+            record(value=value), Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 5)
+        )
+    assert draft.value.serialize(json.dumps({"id": "y", **content})) == value.replace(b"\x01x", b"\x01y")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "text", ["message M {", 'edition = "2023"; option features.field_presence = FUTURE; message M {}']
+)
+def test_descriptor_is_used_only_if_the_text_does_not_compile(text: str) -> None:
+    with StubRegistry() as stub:
+        stub.add(1, text, "PROTOBUF")
+        client = RegistryClient(stub.url, 5)
+        with pytest.raises(InvalidSchemaError, match=r"not a valid \.proto file"):
+            client.schema(1)
+        stub.descriptors["/schemas/ids/1"] = "IgMKAU0="
+        assert client.schema(1).text == "IgMKAU0="
