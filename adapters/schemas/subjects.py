@@ -408,12 +408,25 @@ class SubjectRegistry:
     def referenced_by(self, version: SubjectVersion) -> tuple[SubjectVersion, ...]:
         """Return the versions that reference this one. Raises `RegistryEndpointError` before Confluent 5.5."""
         path = f"{_subject_path(version.subject)}/versions/{version.number}/referencedby"
-        ids = _require_list(self._client.request(str(version), path))
+        try:
+            ids = _require_list(self._client.request(str(version), path))
+        except RegistryNotFoundError:
+            # Karapace does not look up soft-deleted versions. It checks their references when it deletes them.
+            if self._is_active(version):
+                raise
+            return ()
         context = _CONTEXT.match(version.subject)
         scope = "" if context is None else context[0]
         return tuple(
             sorted({referrer for schema_id in ids for referrer in self._versions_by_id(schema_id, scope)})
         )
+
+    def _is_active(self, version: SubjectVersion) -> bool:
+        """Return whether the version exists and is not soft-deleted."""
+        try:
+            return version.number in self.version_numbers(version.subject)
+        except RegistryNotFoundError:
+            return False
 
     def locate_schema(self, schema: SchemaId, topic: str) -> tuple[SubjectVersion, ...]:
         """Return the subject versions that have this schema ID.

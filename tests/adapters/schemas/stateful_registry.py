@@ -33,6 +33,8 @@ class Release:
     major: int = 7
     looks_up_without_metadata: bool = False
     """Whether a lookup by text misses a schema that inherited its predecessor's metadata."""
+    finds_referrers_of_deleted: bool = True
+    """Whether `referencedby` finds a soft-deleted version."""
 
 
 CONFLUENT_5_4: Final = Release(
@@ -46,7 +48,8 @@ APICURIO: Final = Release(
     can_delete_compatibility=False, reports_none_when_unset=True,
     base="/apis/ccompat/v6",
 )  # fmt: skip
-RELEASES: Final = (CONFLUENT_5_4, CONFLUENT_6, CONFLUENT_7, APICURIO)
+KARAPACE: Final = Release("Karapace 6.2", finds_referrers_of_deleted=False)
+RELEASES: Final = (CONFLUENT_5_4, CONFLUENT_6, CONFLUENT_7, APICURIO, KARAPACE)
 
 
 @dataclass
@@ -195,7 +198,7 @@ class StatefulRegistry:
             yield (
                 "GET",
                 r"/subjects/([^/]+)/versions/(\d+)/referencedby",
-                lambda name, number, *_: [v.id for v in self._users(name, int(number))],
+                lambda name, number, *_: self._referrer_ids(name, number),
             )
 
     def _seen(self, query: dict[str, str]) -> list[Version]:
@@ -250,6 +253,11 @@ class StatefulRegistry:
         wanted = same or 1 + max((version.id for version in beside), default=0)
         self.versions.append(Version(name, number, wanted, sent))
         return {"id": wanted}
+
+    def _referrer_ids(self, name: str, number: str) -> list[int]:
+        if not self.release.finds_referrers_of_deleted:
+            self._one(name, number, {})
+        return [version.id for version in self._users(name, int(number))]
 
     def _users(self, name: str, number: int) -> list[Version]:
         return [

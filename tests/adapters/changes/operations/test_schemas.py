@@ -29,6 +29,7 @@ from tests.adapters.schemas.stateful_registry import (
     CONFLUENT_6,
     CONFLUENT_7,
     CONFLUENT_8,
+    KARAPACE,
     RELEASES,
     Release,
     StatefulRegistry,
@@ -110,6 +111,26 @@ async def test_subject_soft_delete_is_refused_if_the_registry_only_deletes_perma
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("release", [CONFLUENT_7, KARAPACE], ids=lambda release: release.name)
+@pytest.mark.parametrize("soft_deleted", [None, 2], ids=["subject", "version"])
+async def test_subject_can_be_deleted_permanently_after_a_soft_deletion(
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor, soft_deleted: int | None
+) -> None:
+    await delete(operator, DeleteSchema(registry, "orders-value", soft_deleted))
+    await delete(operator, DeleteSchema(registry, "orders-value", for_good=True))
+    assert server.versions == []
+
+
+async def test_references_of_an_active_version_are_unknown_if_the_registry_does_not_find_it(
+    server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+) -> None:
+    server.statuses["GET /subjects/orders-value/versions/2/referencedby"] = (404, {"error_code": 40402})
+    with pytest.raises(RequestError, match="did not report whether other schemas reference it"):
+        await operator.plan(DeleteSchema(registry, "orders-value", 2, for_good=True))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("release", [CONFLUENT_7, KARAPACE], ids=lambda release: release.name)
 async def test_soft_deleted_schema_version_can_later_be_deleted_permanently(
     server: StatefulRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
