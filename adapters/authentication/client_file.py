@@ -16,9 +16,9 @@ from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import normalize_key
+from ktui.adapters.common.text_files import is_read_once
 
 _ADDRESS_KEYS: Final = ("bootstrap.servers", "metadata.broker.list", "bootstrap-servers")
-_DESCRIPTOR_PATHS: Final = ("/dev/fd/", "/dev/stdin", "/proc/")
 
 
 class ClientFile:
@@ -66,12 +66,3 @@ class ClientFile:
                     f"{self._properties.where(key)}: the ${{…}} placeholder is used as literal text. "
                     f"To resolve it, add {PROVIDERS}={','.join(sorted(aliases))}."
                 )
-
-
-def is_read_once(path: Path) -> bool:
-    """Return whether a second read would block, as on a named pipe or a terminal. `<(…)` does not block."""
-    try:
-        path = path.expanduser()
-        return path.is_char_device() or (path.is_fifo() and not str(path).startswith(_DESCRIPTOR_PATHS))
-    except OSError, RuntimeError:
-        return False

@@ -20,6 +20,7 @@ STANDARD_INPUT: Final = "/dev/stdin"
 _TYPOGRAPHIC_QUOTES: Final = re.compile(r"[\u2018-\u201f«»]")
 """The quotes that word processors insert."""
 _MAX_FILE_BYTES: Final = 64 << 20
+_DESCRIPTOR_PATHS: Final = ("/dev/fd/", "/dev/stdin", "/proc/")
 _ADVICE: Final = "save it as UTF-8"
 _COMMENT_OR_STRING: Final = re.compile(
     r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""", re.DOTALL
@@ -61,6 +62,15 @@ def read_bytes(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
     if len(data) > largest:
         raise ConfigError(f"{path} exceeds the size limit of {format_limit(largest)}")
     return data
+
+
+def is_read_once(path: Path) -> bool:
+    """Return whether a second read would block, as on a named pipe or a terminal. `<(…)` does not block."""
+    try:
+        path = path.expanduser()
+        return path.is_char_device() or (path.is_fifo() and not str(path).startswith(_DESCRIPTOR_PATHS))
+    except OSError, RuntimeError:
+        return False
 
 
 def decode_text_file(data: bytes, what: str, *, encoding: str = "utf-8-sig", errors: str = "strict") -> str:

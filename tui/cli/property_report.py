@@ -9,11 +9,12 @@ from typing import Final
 
 import click
 
-from ktui.adapters.authentication.client_file import ClientFile, is_read_once
+from ktui.adapters.authentication.client_file import ClientFile
 from ktui.adapters.authentication.property_uses import Activity, PropertyUse, Use
 from ktui.adapters.authentication.tls_restrictions import TlsRestrictions
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import is_read_once
 from ktui.tui.cli.help_pages import command_path
 from ktui.tui.text.sanitise import safe
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from pathlib import PurePath
+from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes.change import DocumentedChange
@@ -20,7 +20,7 @@ from ktui.adapters.common.request_errors import PreconditionError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.text_files import parse_commented_json, read_text
 from ktui.adapters.parsing.fields import Field, Values
-from ktui.adapters.records.decoding.schema_files import is_avro_only
+from ktui.adapters.records.decoding.schema_files import detect_schema_type
 from ktui.adapters.schemas.check import CandidateSchema, check_compatibility
 from ktui.adapters.schemas.references import parse_references
 from ktui.adapters.schemas.subjects import (
@@ -32,19 +32,12 @@ from ktui.adapters.schemas.subjects import (
 )
 from ktui.frozen import frozen
 
-_TYPE_BY_EXTENSION: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}
+_SCHEMA_TYPES: Final = ("AVRO", "JSON", "PROTOBUF")
 
 
 def infer_schema_type(values: Values) -> str | None:
-    """Return the schema type given by the user or implied by the file extension, or None if neither gives one.
-
-    A `.json` file is inspected, because Avro schemas are often saved with that extension.
-    """
-    by_name = _TYPE_BY_EXTENSION.get(PurePath(values["file"]).suffix.lower())
-    with suppress(ValueError, RecursionError):
-        if by_name == "JSON" and is_avro_only(parse_commented_json(read_text(values["file"]))):
-            by_name = "AVRO"
-    return values["kind"] or by_name
+    """Return the schema type given by the user or implied by the file, or None if neither gives one."""
+    return values["kind"] or detect_schema_type(Path(values["file"]))
 
 
 def read_schema_text(file: str) -> str:
@@ -86,8 +79,8 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         Field("subject", "Subject", metavar="SUBJECT", is_needed=True),
         Field("file", "File", metavar="FILE", is_needed=True, is_file=True),
         Field("kind", "Type",
-              "Schema type for a new subject.  [default: from the file extension (.avsc, .json, .proto)]",
-              option="--type", metavar="[avro|json|protobuf]", choices=tuple(_TYPE_BY_EXTENSION.values())),
+              "Schema type for a new subject.  [default: from the file's content or extension]",
+              option="--type", metavar="[avro|json|protobuf]", choices=_SCHEMA_TYPES),
         Field("references", "References",
               "Add a schema reference (repeatable).  [default: the references of the latest version]",
               option="--reference", metavar="NAME=SUBJECT[:VERSION]", is_many=True),

@@ -47,10 +47,14 @@ def _load_defining_schema(name: str, path: Path, location: str, within: tuple[Pa
 
     Raises ConfigError if no file defines it, if definitions conflict, or if the files refer to each other.
     """
-    found = {text: other for other, text in _candidate_files(path, name) if _defines_type(text, name)}
-    if not found:
+    suffixes = dict.fromkeys((".avsc", path.suffix.lower() or ".avsc"))
+    for suffix in suffixes:
+        candidates = _candidate_files(path, name, suffix)
+        if found := {text: other for other, text in candidates if _defines_type(text, name)}:
+            break
+    else:
         raise ConfigError(
-            f"{path}{location}: type {name} is not defined in any .avsc file in the same directory"
+            f"{path}{location}: type {name} is not defined in any {' or '.join(suffixes)} file in the same directory"
         )
     if len(found) > 1:
         file_names = " and ".join(sorted(other.name for other in found.values()))
@@ -61,15 +65,16 @@ def _load_defining_schema(name: str, path: Path, location: str, within: tuple[Pa
     return load_avro_schema(text, other, within)
 
 
-def _candidate_files(path: Path, name: str) -> Iterator[tuple[Path, str]]:
-    """Yield the path and text of each sibling file that may define the type `name`.
+def _candidate_files(path: Path, name: str, suffix: str) -> Iterator[tuple[Path, str]]:
+    """Yield the path and text of each sibling file with this suffix that may define the type `name`.
 
     If files are named after the type, only those are candidates.
     """
     short = name.rpartition(".")[2]
-    paths = [path.parent / f"{stem}.avsc" for stem in (name, short)]
+    paths = [path.parent / f"{stem}{suffix}" for stem in (name, short)]
     named = [candidate for candidate in paths if candidate.is_file() and candidate != path]
-    for other in named or sorted(path.parent.glob("*.[aA][vV][sS][cC]"))[:_MAX_FILES]:
+    siblings = (other for other in path.parent.glob("*") if other.suffix.lower() == suffix)
+    for other in named or sorted(siblings)[:_MAX_FILES]:
         if other != path:
             try:
                 yield other, strip_comments(read_text(other))

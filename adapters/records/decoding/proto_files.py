@@ -49,7 +49,9 @@ def load_descriptor_set(path: Path, name: str | None) -> SchemaParts:
     except message.DecodeError:
         files = ()
     if not files or not all(file.name for file in files):
-        raise ConfigError(f"{path} is not an .avsc, .json or .proto file, or a Protobuf descriptor set")
+        raise ConfigError(
+            f"{path} is not an Avro schema, a .json or .proto file, or a Protobuf descriptor set"
+        )
     main = next((file for file in files if name is not None and name in _message_names(file)), files[-1])
     needed = set(main.dependency)
     for file in reversed(files):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 from urllib.parse import urljoin
@@ -11,13 +12,30 @@ from urllib.parse import urljoin
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.extras import requires_extra
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.common.text_files import read_text, strip_comments, typographic_quote_message
+from ktui.adapters.common.text_files import (
+    is_read_once,
+    parse_commented_json,
+    read_text,
+    strip_comments,
+    typographic_quote_message,
+)
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, ReferencedSchema, Schema
 
-_AVRO_ONLY: Final = ("record", "enum", "fixed", "error")
+_AVRO: Final = "AVRO"
+_AVRO_ONLY: Final = ("record", "enum", "fixed", "error", "map", "int", "long", "float", "double", "bytes")
 """The type names that exist in Avro but not in JSON Schema."""
-_PROTO: Final = ".proto"
-_JSON_SUFFIXES: Final = (".avsc", ".json")
+_TYPE_BY_EXTENSION: Final = {".avsc": _AVRO, ".avro": _AVRO, ".json": JSON, ".proto": PROTOBUF}
+
+
+def detect_schema_type(path: Path) -> str | None:
+    """Return AVRO, JSON or PROTOBUF for a schema file, or None if neither its content nor its extension says.
+
+    Avro schemas are saved under many names, so the content comes first.
+    """
+    with suppress(ConfigError, ValueError, RecursionError):  # Loading the file reports these.
+        if not is_read_once(path) and _is_avro_only(parse_commented_json(read_text(path))):
+            return _AVRO
+    return _TYPE_BY_EXTENSION.get(path.suffix.lower())
 
 
 def read_schema(file: SchemaFile) -> Schema:
@@ -26,33 +44,35 @@ def read_schema(file: SchemaFile) -> Schema:
     Raises ConfigError with the file name, the line if known, and the problem.
     """
     path = Path(file.path)
-    suffix = path.suffix.lower()
+    kind = detect_schema_type(path)
     try:
-        if suffix in _JSON_SUFFIXES:
+        if kind in (_AVRO, JSON):
             if file.message is not None:
                 raise ConfigError(f"cannot use message {file.message}: {path} is not a Protobuf file")
-            return _load_json_file(path, is_avro=suffix == _JSON_SUFFIXES[0])
+            return _load_json_file(path, is_avro=kind == _AVRO)
         from ktui.adapters.records.decoding import proto_files
     except ImportError:
         raise ConfigError(f"{path}: reading this file {requires_extra('registry')}") from None
-    read = proto_files.load_proto_file if suffix == _PROTO else proto_files.load_descriptor_set
+    read = proto_files.load_proto_file if kind == PROTOBUF else proto_files.load_descriptor_set
     return Schema(PROTOBUF, *read(path, file.message), message=file.message)
 
 
 def _load_json_file(path: Path, *, is_avro: bool) -> Schema:
-    """Load a JSON file as an Avro schema or a JSON Schema, depending on `is_avro` and its content."""
+    """Load a JSON file as an Avro schema or a JSON Schema."""
     text = strip_comments(read_text(path))  # Avro's own parser accepts comments.
-    content = parse_schema_json(text, path)
-    if is_avro or is_avro_only(content):
+    parse_schema_json(text, path)  # Only this error names the line.
+    if is_avro:
         from ktui.adapters.records.decoding.avro_files import load_avro_schema
 
         return load_avro_schema(text, path)
     return _load_json_schema(text, path, "", set())
 
 
-def is_avro_only(content: object) -> bool:
-    """Return whether parsed JSON can only be an Avro schema, because it is a union or a named type."""
-    return isinstance(content, list) or (isinstance(content, dict) and content.get("type") in _AVRO_ONLY)
+def _is_avro_only(content: object) -> bool:
+    """Return whether parsed JSON can only be an Avro schema: a type name, a union or a type of Avro's own."""
+    return isinstance(content, str | list) or (
+        isinstance(content, dict) and content.get("type") in _AVRO_ONLY
+    )
 
 
 def _load_json_schema(text: str, path: Path, name: str, seen: set[str]) -> Schema:

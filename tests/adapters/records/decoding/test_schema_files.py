@@ -13,7 +13,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.proto_text import parse_proto
-from ktui.adapters.records.decoding.schema_files import read_schema
+from ktui.adapters.records.decoding.schema_files import detect_schema_type, read_schema
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.encoding.topic_encoders import load_file_encoders
 from ktui.adapters.records.record import Record, TimestampType
@@ -128,7 +128,9 @@ async def test_json_schema_references_are_resolved_across_files(tmp_path: Path) 
         ("a.proto", 'syntax = "proto3";\n/* a\n b */ message A {\n  strin a = ;\n}', "line 4: "),
         ("a.proto", 'syntax = "proto3";\nmessage A {\n  Itm a = 1;\n}', "line 3: unknown type Itm"),
         ("a.proto", ORDER_PROTO, "line 8: unknown type shared.Item; cannot find "),
-        ("a.desc", "hello", "is not an .avsc, .json or .proto file, or a Protobuf descriptor set"),
+        ("a.avro", '{"type": "record", "name": "A"', "line 1: invalid JSON"),
+        ("a.txt", json.dumps(ORDER), "type shop.Item is not defined in any .avsc or .txt file"),
+        ("a.desc", "hello", "is not an Avro schema, a .json or .proto file, or a Protobuf descriptor set"),
     ],
 )  # fmt: skip
 def test_an_invalid_schema_file_is_reported_with_its_path_and_reason(
@@ -159,3 +161,30 @@ async def test_record_is_shown_raw_with_a_notice_if_its_schema_file_is_missing(t
     assert reading == DecodedText("x", TextForm.TEXT, f"{path} cannot be read: no such file or directory")
     assert decoder.read(b"x", "others", RecordPart.VALUE) == DecodedText("x", TextForm.TEXT)
     assert decoder.is_plain("others")
+
+
+@pytest.mark.parametrize("name", ["order.avro", "order.json", "order.schema", "order", "order.proto"])
+async def test_avro_schema_is_accepted_under_any_name(tmp_path: Path, name: str) -> None:
+    path = tmp_path / name
+    path.write_text(f"// Ours\n{json.dumps(ORDER)}")
+    (tmp_path / f"item{path.suffix or '.avsc'}").write_text(json.dumps(ITEM))
+    reading = await read_again(SchemaFile("orders", str(path)))
+    assert (reading.text, reading.form) == (LINE.decode(), TextForm.AVRO)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "kind"),
+    [
+        ("key", '"string"', "AVRO"),
+        ("key.json", '{"type": "long"}', "AVRO"),
+        ("key.avro", '{"type": "string"}', "AVRO"),
+        ("key.json", '{"type": "string"}', "JSON"),
+        ("key", '{"type": "string"}', None),
+        ("key.proto", ITEM_PROTO, "PROTOBUF"),
+    ],
+)
+def test_extension_decides_the_schema_type_unless_the_content_can_only_be_avro(
+    tmp_path: Path, name: str, text: str, kind: str | None
+) -> None:
+    (tmp_path / name).write_text(text)
+    assert detect_schema_type(tmp_path / name) == kind
