@@ -5,6 +5,7 @@ from __future__ import annotations
 import http.client
 import io
 import socket
+import ssl
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -16,6 +17,8 @@ from urllib3.connection import HTTPConnection, HTTPSConnection
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.tunnels.tunnel import Tunnel
 
+FAILURES: Final = (OSError, ValueError, http.client.HTTPException, urllib3.exceptions.HTTPError)
+"""The exceptions with which a request can fail."""
 _MAX_IDLE_S: Final = 2.0
 """The longest time that an idle connection is reused. Servers close idle connections after five seconds at the
 earliest, and a request must not race with that.
@@ -33,7 +36,7 @@ class NotSentError(Exception):
 def _before_sent() -> Iterator[None]:
     try:
         yield
-    except (OSError, ValueError, http.client.HTTPException, urllib3.exceptions.HTTPError) as error:
+    except FAILURES as error:
         raise NotSentError from error
 
 
@@ -77,13 +80,14 @@ class _TimedResponse(http.client.HTTPResponse):
 
 
 class _Connection(HTTPConnection):
-    """A connection that may use a tunnel, and raises NotSentError until its request is written."""
+    """A connection that may use a tunnel, and raises NotSentError if an unwritten request has no response."""
 
     response_class = _TimedResponse
 
     def __init__(self, *arguments: Any, via: Tunnel | None, **named: Any) -> None:
         super().__init__(*arguments, **named)
         self._via = via
+        self._write_error: OSError | None = None
         self._responded_at = time.monotonic()
 
     def _new_conn(self) -> socket.socket:  # Private, but urllib3 has no other way to supply a socket.
@@ -104,11 +108,21 @@ class _Connection(HTTPConnection):
             super().connect()
 
     def request(self, *arguments: Any, **named: Any) -> None:
+        self._write_error = None
         with _before_sent():
-            super().request(*arguments, **named)
+            try:
+                super().request(*arguments, **named)
+            except (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError) as error:
+                # A server may respond and close without reading the whole body, as with HTTP 413.
+                self._write_error = error
 
     def getresponse(self) -> urllib3.HTTPResponse:  # type: ignore[override]  # As in urllib3.
-        response = super().getresponse()
+        try:
+            response = super().getresponse()
+        except FAILURES:
+            if self._write_error is None:
+                raise
+            raise NotSentError from self._write_error
         self._responded_at = time.monotonic()
         return response
 

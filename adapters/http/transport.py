@@ -18,7 +18,7 @@ import urllib3
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.formats import format_limit
-from ktui.adapters.http.connections import HttpPool, HttpsPool, NotSentError
+from ktui.adapters.http.connections import FAILURES, HttpPool, HttpsPool, NotSentError
 from ktui.adapters.http.errors import HttpError, Outcome, ResponseTooLargeError
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
@@ -27,7 +27,6 @@ _MAX_IDLE_CONNECTIONS: Final = 16
 _MAX_ERROR_BYTES: Final = 1 << 20
 _CHUNK_BYTES: Final = 1 << 16
 _SUCCESSES: Final = range(200, 300)
-_FAILURES: Final = (OSError, ValueError, http.client.HTTPException, urllib3.exceptions.HTTPError)
 _PLAINTEXT_SERVER_ERRORS: Final = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTTP_REQUEST"})
 _NAME_MISMATCHES: Final = frozenset({62, 64})
 """OpenSSL's codes for a certificate that names another host or IP address."""
@@ -75,7 +74,7 @@ class Transport:
         try:
             parts = urlsplit(url)
             pool = self._pool_for(parts)
-        except _FAILURES:  # The library's message would quote the URL.
+        except FAILURES:  # The library's message would quote the URL.
             raise HttpError("the URL of the server or its proxy is invalid", Outcome.NOT_SENT) from None
         # Only a proxy that forwards plain HTTP needs the whole URL.
         is_forwarded = pool.proxy is not None and parts.scheme == "http"
@@ -96,7 +95,7 @@ class Transport:
             return self._read(response)
         except NotSentError as error:
             raise HttpError(self._explain(pool, error.__cause__ or error), Outcome.NOT_SENT) from None
-        except _FAILURES as error:
+        except FAILURES as error:
             raise HttpError(self._explain(pool, error), Outcome.UNKNOWN) from None
 
     def _read(self, response: urllib3.BaseHTTPResponse) -> Response:
@@ -104,7 +103,7 @@ class Transport:
         body = bytearray()
         try:
             if response.status not in _SUCCESSES:
-                with suppress(*_FAILURES):  # The status is still valid.
+                with suppress(*FAILURES):  # The status is still valid.
                     _read_into(body, response, _MAX_ERROR_BYTES)
             elif self._max_bytes is not None:
                 _read_into(body, response, self._max_bytes)

@@ -20,6 +20,7 @@ from ktui.adapters.http.errors import HttpError, Outcome, ResponseTooLargeError
 from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.tunnels.tunnel import Tunnel
 from tests.adapters.http.http_stub import CERTIFICATES, server_tls, serving
+from tests.support.network.http_server import HttpServer, QuietHandler
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.network.proxies import PASSWORD, USER, HttpConnect, Socks
 
@@ -84,6 +85,32 @@ def test_tunnel_that_closes_after_the_request_is_sent_gives_its_reason(server):
         f"bastion cannot reach 127.0.0.1:{server.port}",
         Outcome.UNKNOWN,
     )
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("scheme", ["http", "https"])
+@pytest.mark.parametrize(
+    ("written", "status", "outcome"),
+    [
+        (b"HTTP/1.1 413 Large\r\nContent-Length: 0\r\n\r\n", 413, Outcome.REJECTED),
+        (b"", None, Outcome.NOT_SENT),
+    ],
+    ids=["response", "none"],
+)
+def test_server_may_respond_and_close_before_it_reads_the_body(scheme, written, status, outcome):
+    class Handler(QuietHandler):
+        disable_nagle_algorithm = True  # The reset would discard a response that is still queued.
+
+        def do_POST(self):
+            self.wfile.write(written)
+
+    trust = ssl.create_default_context(cafile=CERTIFICATES / "authority.pem")
+    trust.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    with HttpServer(Handler, server_tls() if scheme == "https" else None) as early:
+        client = HttpClient(WebAddress(f"{scheme}://localhost:{early.port}"), 20, None, trust)
+        with pytest.raises(HttpError) as raised:
+            client.request("/a", bytes(32 << 20))
+    assert (raised.value.status, raised.value.outcome) == (status, outcome)
 
 
 def test_refused_connection_and_failed_handshake_send_nothing(server):
