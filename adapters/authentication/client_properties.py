@@ -52,6 +52,15 @@ _RETRIEVERS: Final = (
 )  # fmt: skip
 _SIGNING_KEY: Final = "sasl.oauthbearer.assertion.private.key.file"
 _DEFAULT_HANDLER: Final = "OAuthBearerLoginCallbackHandler"
+_STRIMZI_OPTIONS: Final = {
+    "oauth.token.endpoint.uri": f"the property {_TOKEN_URL}",
+    "oauth.access.token.location": f"the property {_TOKEN_URL}=file:PATH",
+    "oauth.client.assertion.location": f"the property {_ASSERTION}",
+    "oauth.client.id": "clientId",
+    "oauth.client.secret": "clientSecret",
+    "oauth.scope": "scope",
+}
+"""The JAAS options of Strimzi's callback handler, each with the setting that Kafka has for it."""
 _MODULES: Final = {
     Mechanism.PLAIN: "PlainLoginModule",
     Mechanism.SCRAM_SHA_256: "ScramLoginModule",
@@ -329,12 +338,18 @@ def _reject_unsupported_oauth(properties: PropertyValues, options: Mapping[str, 
 
     This is called when a required setting is missing, so that the error names what is used in its place.
     """
+    if replacements := [f"{old} with {new}" for old, new in _STRIMZI_OPTIONS.items() if old in options]:
+        raise properties.advised_error(
+            _JAAS, "Strimzi's OAuth options are not supported", f"; replace {', '.join(replacements)}"
+        )
     for key, known in ((_HANDLER, (_DEFAULT_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
         name = _simple_class_name(properties.text(key))
         if name and name not in known:
-            raise properties.advised_error(
-                key, f"{name} is not supported", f"; use {known[-1]} or remove the property"
+            advice = (
+                f"; use {known[-1]} or remove the property, and set {_TOKEN_URL} and the options clientId and "
+                f"clientSecret in {_JAAS}"
             )
+            raise properties.advised_error(key, f"{name} is not supported", advice)
     if properties.text(_SIGNING_KEY) and not properties.text(_ASSERTION):
         raise properties.advised_error(
             _SIGNING_KEY, "ktui cannot sign assertions", f"; provide a signed assertion with {_ASSERTION}"

@@ -121,7 +121,7 @@ def _request_token(client: HttpClient, credentials: OAuthLogin, endpoint: str) -
     try:
         body = json.loads(client.request("", form, headers=headers))
     except HttpError as error:
-        raise _token_error(error, endpoint) from None
+        raise _token_error(error, credentials, endpoint) from None
     except ValueError, RecursionError:
         raise TokenError(f"cannot get a token from {endpoint}: the response is not JSON") from None
     if not isinstance(body, dict):
@@ -129,14 +129,27 @@ def _request_token(client: HttpClient, credentials: OAuthLogin, endpoint: str) -
     return body
 
 
-def _token_error(error: HttpError, endpoint: str) -> TokenError:
+def _token_error(error: HttpError, credentials: OAuthLogin, endpoint: str) -> TokenError:
     """Translate a failed request to the token endpoint."""
     message = f"cannot get a token from {endpoint}: {error}{error.wait_clause}"
     if error.status not in _REJECTION_STATUSES:
         return TokenError(message)
     code = _read_error_code(error.body)
-    kind = FailureKind.TOKEN_SCOPE if code == "invalid_scope" else FailureKind.TOKEN_ENDPOINT
-    return TokenRejectedError(f"{message} ({code})" if code else message, kind=kind)
+    if code:
+        message += f" ({code})"
+    if code == "invalid_scope":
+        return TokenRejectedError(message, kind=FailureKind.TOKEN_SCOPE)
+    if _may_need_encoding(credentials):
+        message += "; the endpoint may need sasl.oauthbearer.header.urlencode=true"
+    return TokenRejectedError(message)
+
+
+def _may_need_encoding(credentials: OAuthLogin) -> bool:
+    """Return whether an endpoint that decodes the Basic header (RFC 6749, 2.3.1) gets other credentials."""
+    if credentials.encodes_header or credentials.assertion is not None:
+        return False
+    sent = credentials.client_id + credentials.client_secret.reveal()
+    return "+" in sent or "%" in sent or ":" in credentials.client_id
 
 
 def _read_error_code(body: bytes) -> str | None:

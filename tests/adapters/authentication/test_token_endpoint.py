@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import ssl
 import urllib.parse
 from pathlib import Path
@@ -9,8 +10,12 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.oauth import TokenRejectedError
+from ktui.adapters.authentication.security import OAuthLogin
+from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
 from ktui.adapters.authentication.token_source import create_token_source
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
 from tests.adapters.client.connections.sasl_stubs import TokenEndpoint, another_endpoint
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
@@ -86,7 +91,7 @@ async def test_an_id_token_is_accepted_in_place_of_an_access_token(monkeypatch: 
     [
         (
             f"sasl.jaas.config={MODULE};\nsasl.login.callback.handler.class=io.strimzi.JaasClientOauthLogin",
-            "sasl.login.callback.handler.class: JaasClientOauthLogin is not supported",
+            "sasl.login.callback.handler.class: JaasClientOauthLogin is not supported.*endpoint.url.*clientId",
         ),
         (
             f"sasl.jaas.config={MODULE};\n{KEYS}.token.endpoint.url=http://t\n"
@@ -103,3 +108,35 @@ async def test_an_id_token_is_accepted_in_place_of_an_access_token(monkeypatch: 
 def test_unsupported_oauth_settings_are_reported(lines: str, reason: str) -> None:
     with pytest.raises(ConfigError, match=reason):
         parse_security(START + lines, "client.properties")
+
+
+async def test_advice_for_strimzi_settings_leads_to_a_token(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+    handler = (
+        "sasl.login.callback.handler.class=io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler"
+    )
+    jaas = f'sasl.jaas.config={MODULE} oauth.client.id="me" oauth.client.secret="hunter2" oauth.scope="kafka"'
+    with pytest.raises(ConfigError, match=f"uri with the property {KEYS}.token.endpoint.url") as raised:
+        parse_security(f'{START}{handler}\n{jaas} oauth.token.endpoint.uri="http://t";', "client.properties")
+    assert "hunter2" not in str(raised.value)
+    for old, new in re.findall(r", (\S+) with (\w+)", str(raised.value)):
+        jaas = jaas.replace(old, new)
+    with another_endpoint() as endpoint:
+        assert await token(endpoint, handler, f"{jaas};") == "t1"
+        assert endpoint.received == [("Basic bWU6aHVudGVyMg==", b"grant_type=client_credentials&scope=kafka")]
+
+
+@pytest.mark.parametrize(
+    ("secret", "encodes_header", "is_suggested"),
+    [("a+b", False, True), ("a%41", False, True), ("a+b", True, False), ("a/b=", False, False)],
+)
+def test_url_encoding_is_suggested_only_if_it_may_be_why_the_secret_was_rejected(
+    secret: str, encodes_header: bool, is_suggested: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+    with another_endpoint() as endpoint:
+        endpoint.reply = (401, b'{"error": "unauthorized_client"}')
+        credentials = OAuthLogin(endpoint.url, "me", Secret(secret), encodes_header=encodes_header)
+        with pytest.raises(TokenRejectedError) as raised:
+            fetch_oauth_token(credentials, via=None, trust=None)
+    assert (f"{KEYS}.header.urlencode=true" in str(raised.value)) is is_suggested
