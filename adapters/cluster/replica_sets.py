@@ -191,6 +191,14 @@ def smallest_set_size(numbers: memoryview[int]) -> float:
     return next((size for size, count in enumerate(up_to_size) if count > up_to_size[0]), inf)
 
 
+def largest_set_size(numbers: memoryview[int]) -> int:
+    """Return the number of brokers in the largest interned set, or 0 if there is none. Small sets are not decoded."""
+    raw = numbers.tobytes()
+    if raw[_LARGE_SET_OFFSET::_WIDTH].strip(b"\0"):
+        return max(map(len, map(_sets.__getitem__, set(numbers))))
+    return sum(bool(raw[offset::_WIDTH].strip(b"\0")) for offset in _CODE_OFFSETS)
+
+
 def preferred_leader_id(number: int) -> int:
     """Return the first broker of an interned replica set, or `NO_PREFERRED_LEADER` if the set is empty."""
     return _preferred[number]

@@ -12,7 +12,7 @@ from functools import cached_property, lru_cache
 from heapq import merge
 from itertools import accumulate, chain, compress
 from operator import attrgetter, is_not
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.broker_shares import Shares, count_broker_shares
 from ktui.adapters.cluster.health import (
@@ -28,7 +28,7 @@ from ktui.adapters.cluster.health import (
 )
 from ktui.adapters.cluster.partitions import Column, Partition, column, count_partitions, partition_at
 from ktui.adapters.cluster.reassigning import AddingReplicas, is_copying, with_full_isr
-from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.replica_sets import largest_set_size, lookup_replicas, smallest_set_size
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.frozen import frozen
 
@@ -82,6 +82,20 @@ def _parse_policies(text: str) -> frozenset[str]:
 
 
 UNKNOWN_SETTINGS: Final = TopicSettings()
+
+
+class ReplicaCounts(NamedTuple):
+    """The replica counts of a topic's smallest and largest partitions. Its text is `3`, or a range such as `1-3`."""
+
+    fewest: int
+    most: int
+
+    @property
+    def is_mixed(self) -> bool:
+        return self.fewest != self.most
+
+    def __str__(self) -> str:
+        return f"{self.fewest}-{self.most}" if self.is_mixed else str(self.fewest)
 
 
 @frozen(eq=False)
@@ -191,25 +205,43 @@ class Topic:
 
     @property
     def replication_factor(self) -> int | None:
-        """Return the replica count of the first partition that is not being reassigned, or None if it is unknown.
+        """Return the lowest of the `replica_counts`, or None if it is unknown. It says nothing about the others."""
+        counts = self.replica_counts
+        return None if counts is None else counts.fewest
 
-        A moving partition lists its old and new replicas together. If all are moving, the result is the original
-        factor. Without `adding`, a partition that is waiting for a single replica shows it by its ISR.
+    @property
+    def replica_counts(self) -> ReplicaCounts | None:
+        """Return the range of the partitions that are not being reassigned, or None if it is unknown.
+
+        A moving partition lists its old and new replicas together. If all are moving, the original counts apply.
         """
         if not self.table:
             return None
+        if self.moving:
+            counts = list(self.settled_replica_counts().values()) or self._original_replica_counts()
+            return ReplicaCounts(min(counts), max(counts)) if counts else None
         replicas = column(self.table, Column.REPLICAS)
-        settled = set(range(len(replicas))).difference(self.moving) if self.moving else (0,)
-        if settled:
-            return len(lookup_replicas(replicas[min(settled)])) or None
-        if self.adding and self.adding[0][0] < len(replicas):
-            index, added = self.adding[0]
-            return len(set(lookup_replicas(replicas[index])).difference(added)) or None
+        most = largest_set_size(replicas)
+        return ReplicaCounts(int(smallest_set_size(replicas)), most) if most else None
+
+    def settled_replica_counts(self) -> dict[int, int]:
+        """Return the replica count by index, for each partition whose replicas are known and not being reassigned."""
+        moving = frozenset(self.moving)
+        counts = enumerate(map(len, map(lookup_replicas, column(self.table, Column.REPLICAS))))
+        return {index: count for index, count in counts if count and index not in moving}
+
+    def _original_replica_counts(self) -> list[int]:
+        """Return the counts before the reassignments. Without `adding`, the ISR shows one if a single replica lags."""
+        replicas = column(self.table, Column.REPLICAS)
+        if adding := [(index, added) for index, added in self.adding if index < len(replicas)]:
+            before = (set(lookup_replicas(replicas[index])).difference(added) for index, added in adding)
+            return [len(brokers) for brokers in before if brokers]
         counts = (
             (len(lookup_replicas(listed)), len(lookup_replicas(isr)))
             for listed, isr in zip(replicas, column(self.table, Column.ISR), strict=True)
         )
-        return min((in_sync for listed, in_sync in counts if listed - in_sync <= 1), default=0) or None
+        fewest = min((in_sync for listed, in_sync in counts if listed - in_sync <= 1), default=0)
+        return [fewest] if fewest else []
 
 
 @lru_cache(maxsize=256)  # Each of a topic's rows needs the result.

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.config_comparison import normalize_config_value
 from ktui.adapters.cluster.mirror_topics import internal_topics
-from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.cluster.topics import ReplicaCounts, Topic
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.name_selection import select_topic_names
@@ -36,8 +36,8 @@ class Difference(NamedTuple):
     topic: str
     kind: DifferenceKind
     config: str | None = None
-    source: int | str | None = None
-    target: int | str | None = None
+    source: int | str | ReplicaCounts | None = None
+    target: int | str | ReplicaCounts | None = None
 
 
 class Comparison(NamedTuple):
@@ -122,15 +122,23 @@ async def confirmed_absent(side: Side, unlisted: Sequence[str], unchecked: Unche
 def _compare_layouts(
     left: Topic, right: Topic, clusters: tuple[str, str], unchecked: Unchecked
 ) -> Iterator[Difference]:
-    factors = left.replication_factor, right.replication_factor
+    factors = left.replica_counts, right.replica_counts
     if None in factors:
         unchecked.add("partitions", clusters[factors.index(None)], "the broker listed none", left.name)
         return
     if left.partition_count != right.partition_count:
         counts = left.partition_count, right.partition_count
         yield Difference(left.name, DifferenceKind.PARTITIONS, None, *counts)
-    if factors[0] != factors[1]:
+    if factors[0] != factors[1] or (
+        factors[0] and factors[0].is_mixed and _has_unequal_partition(left, right)
+    ):
         yield Difference(left.name, DifferenceKind.REPLICATION_FACTOR, None, *factors)
+
+
+def _has_unequal_partition(left: Topic, right: Topic) -> bool:
+    """Return whether a partition's replica count differs, which two equal ranges do not rule out."""
+    others = right.settled_replica_counts()
+    return any(others.get(index, count) != count for index, count in left.settled_replica_counts().items())
 
 
 def _compare_configs(

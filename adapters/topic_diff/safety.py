@@ -5,6 +5,7 @@ from __future__ import annotations
 from math import inf
 from typing import Final
 
+from ktui.adapters.cluster.topics import ReplicaCounts
 from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
 
 _LOWER_IS_WEAKER: Final = frozenset(
@@ -18,6 +19,8 @@ def is_weaker(difference: Difference) -> bool:
     _, kind, config, source, target = difference
     if kind in (DifferenceKind.MISSING, DifferenceKind.EXTRA):
         return kind is DifferenceKind.MISSING
+    if isinstance(source, ReplicaCounts) and isinstance(target, ReplicaCounts):
+        return target.fewest < source.fewest or target.most < source.most
     if config == "unclean.leader.election.enable":
         return target == "true"
     if config is None or config in _LOWER_IS_WEAKER:
@@ -25,6 +28,6 @@ def is_weaker(difference: Difference) -> bool:
     return config in _ANY_CHANGE_IS_WEAKER
 
 
-def _limit(value: int | str | None) -> float:
+def _limit(value: object) -> float:
     """Parse a count or a limit. Anything but a number from zero up, such as -1, is unlimited."""
     return int(text) if (text := str(value)).isdecimal() else inf

@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
+from ktui.adapters.cluster.topics import ReplicaCounts
 from ktui.adapters.topic_diff.compare import Difference
 
 
 def difference_document(difference: Difference) -> dict[str, object]:
-    return {
+    """Return the document. A replication factor is the lowest replica count, and has the highest beside it."""
+    document: dict[str, object] = {
         "topic": difference.topic,
         "kind": difference.kind,
         "config": difference.config,
         "source": difference.source,
         "target": difference.target,
     }
+    for side, value in (("source", difference.source), ("target", difference.target)):
+        if isinstance(value, ReplicaCounts):
+            document |= {side: value.fewest, f"{side}_max": value.most}
+    return document

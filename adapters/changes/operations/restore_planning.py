@@ -180,7 +180,9 @@ class RestorePlanner:
             return RestoreTarget(None, topic.id)
         if differing := [key for key, value in self._overrides().items() if state.configs.get(key) != value]:
             self._warnings.append(f"{topic.name} already exists, so it keeps its own {', '.join(differing)}.")
-        if change.replication_factor not in (None, len(topic.partitions[0].replicas)):
+        if (factor := change.replication_factor) and any(
+            len(row.replicas) != factor for row in topic.partitions
+        ):
             self._warnings.append(f"{topic.name} already exists, so it keeps its replication factor.")
         if loses_append_time(change, state.configs):
             self._warnings.append(f"{topic.name} stays on {CREATE_TIME}. {append_time_advice(change)}")

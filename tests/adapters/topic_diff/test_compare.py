@@ -1,12 +1,17 @@
-"""Topics that a cluster does not list."""
+"""Topics that a cluster does not list, and topics whose partitions differ."""
 
 from __future__ import annotations
 
 from types import SimpleNamespace
 from typing import Any
 
+import pytest
+
 from ktui.adapters.topic_diff.compare import compare_topics
+from ktui.adapters.topic_diff.safety import is_weaker
 from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.tui.exports.differences import difference_document
+from tests.tui.builders import partition, topic
 
 
 def side_without_topics(name: str, hidden: str) -> Any:
@@ -14,7 +19,7 @@ def side_without_topics(name: str, hidden: str) -> Any:
         return {}
 
     async def doubts_about_absence(names: list[str]) -> dict[str, str]:
-        return {topic: "denied" for topic in names if topic == hidden}
+        return {each: "denied" for each in names if each == hidden}
 
     return SimpleNamespace(name=name, topics={}, configs=configs, doubts_about_absence=doubts_about_absence)
 
@@ -25,3 +30,21 @@ async def test_topic_diff_does_not_report_a_topic_as_deleted_if_describe_is_deni
     comparison = await compare_topics(*sides, {"secret": "a.secret", "old": "a.old"}, unchecked)
     assert (comparison.differences, comparison.absent_on_source) == ((), {"old"})
     assert unchecked.lines() == ("existence of secret on prod: denied",)
+
+
+@pytest.mark.parametrize(
+    ("source", "target", "expected"),
+    [
+        ((2, 2), (2, 1), [(2, 2, 1, 2, True)]),
+        ((2, 2), (2, 3), [(2, 2, 2, 3, False)]),
+        ((2, 1), (1, 2), [(1, 2, 1, 2, False)]),
+        ((2, 1), (2, 1), []),
+    ],
+)
+async def test_replica_counts_of_all_partitions_are_compared(source, target, expected) -> None:
+    sides = side_without_topics("prod", ""), side_without_topics("standby", "")
+    for side, sizes in zip(sides, (source, target), strict=True):
+        side.topics["a"] = topic("a", [partition(n, range(1, size + 1)) for n, size in enumerate(sizes)])
+    differences = (await compare_topics(*sides, {"a": "a"}, Unchecked())).differences
+    keys = ("source", "source_max", "target", "target_max")
+    assert [(*map(difference_document(one).get, keys), is_weaker(one)) for one in differences] == expected

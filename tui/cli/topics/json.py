@@ -11,7 +11,7 @@ from ktui.adapters.cluster.partition_states import described_partitions, partiti
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.cluster.topics import ReplicaCounts, Topic
 from ktui.adapters.rates.keys import MeasuredRate, RateMethod
 from ktui.tui.cli.cluster.status_json import fault_documents
 
@@ -60,12 +60,14 @@ def topic_document(
     snapshot: ClusterSnapshot, stalls: Stalls | None, rates: Rates | None, topic: Topic
 ) -> Json:
     """Return a topic's summary as a JSON object. Its `rates` is null unless rates were requested."""
+    replicas = _replica_counts(topic)
     return {
         "name": topic.name,
         "id": topic_id_text(topic.id),
         "internal": topic.is_internal,
         "partitions": topic.partition_count,
-        "replication_factor": _replication_factor(topic),
+        "replication_factor": replicas and replicas.fewest,
+        "max_replication_factor": replicas and replicas.most,
         "min_isr": topic.settings.min_isr,
         "health": None if topic.health.not_loaded else str(topic.health.worst),
         "state": str(summarize_topic(topic, stalls).state),
@@ -74,13 +76,12 @@ def topic_document(
     }
 
 
-def _replication_factor(topic: Topic) -> int | None:
-    """Return the factor, or else the fewest replicas listed, because scripts expect a number while a topic moves."""
-    return (
-        topic.replication_factor
-        or min((len(row.replicas) for row in partitions(topic.table)), default=0)
-        or None
-    )
+def _replica_counts(topic: Topic) -> ReplicaCounts | None:
+    """Return the counts, or else the fewest replicas listed, because scripts expect a number while a topic moves."""
+    if counts := topic.replica_counts:
+        return counts
+    fewest = min((len(row.replicas) for row in partitions(topic.table)), default=0)
+    return ReplicaCounts(fewest, fewest) if fewest else None
 
 
 def rate_document(measured: MeasuredRate | None) -> Json:

@@ -48,7 +48,7 @@ def list_columns(snapshot: ClusterSnapshot, rates: Mapping[str, MeasuredRate] | 
         Column(
             "RF",
             "replication_factor",
-            lambda topic: number(topic.replication_factor),
+            lambda topic: str(topic.replica_counts or UNKNOWN),
             is_right=True,
             drop_order=2,
         ),
@@ -105,7 +105,7 @@ def describe_lines(
     internal = "  internal" if topic.belongs_to_kafka else ""
     yield (
         f"{safe(topic.name)}  id {topic_id(topic.id)}{internal}  {counted(topic.partition_count, 'partition')}"
-        f"  RF {number(topic.replication_factor)}  min ISR {number(topic.settings.min_isr)}"
+        f"  RF {topic.replica_counts or UNKNOWN}  min ISR {number(topic.settings.min_isr)}"
         f"  {'local size' if is_tiered else 'size'} {size_text}  {_health_label(topic, snapshot, stalls).text}"
     )
     described = [

@@ -139,7 +139,7 @@ def largest_movable_topic(snapshot: ClusterSnapshot, broker: int, *, is_full: bo
     up = {candidate.id for candidate in snapshot.brokers if candidate.state is BrokerState.UP}
     replica_sizes = snapshot.sizes.replicas.get(broker, {}) if broker in up else {}
     topics = list(filter(None, map(snapshot.topics.get, replica_sizes)))
-    movable = [topic for topic in topics if (topic.replication_factor or len(up)) < len(up)]
+    movable = [topic for topic in topics if (counts := topic.replica_counts) and counts.most < len(up)]
     if len(movable) == len(topics) and not is_full:
         return None
     sizes = (

@@ -49,7 +49,7 @@ def summary_lines(
         size += " (stale)"
     properties = (
         counted(topic.partition_count, "partition"),
-        f"RF {number(topic.replication_factor)}",
+        f"RF {topic.replica_counts or UNKNOWN}",
         f"min ISR {number(topic.settings.min_isr)}",
         f"local size {size}" if topic.settings.is_tiered else f"size {size}",
         *_retention_labels(topic),

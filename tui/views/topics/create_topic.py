@@ -274,7 +274,8 @@ class _InitialValues:
             return _InitialValues("previous value", *shape, defaults.min_isr)
         if like is not None:
             topic = like.topic
-            shape = (topic.partition_count, topic.replication_factor, like.overrides or {})
+            counts = topic.replica_counts
+            shape = (topic.partition_count, counts.most if counts else None, like.overrides or {})
             return _InitialValues("from the source topic", *shape, defaults.min_isr)
         replicas = min(SAFE_REPLICATION_FACTOR, up)
         if defaults.replication_factor == 1 <= replicas < min(SAFE_REPLICATION_FACTOR, brokers):

@@ -278,9 +278,11 @@ def topic_row(topic: Topic, context: TopicRowContext) -> Row:
     if context.has_more_brokers and has_no_spare_replica(topic):
         label = SINGLE_REPLICA_LABEL if topic.replication_factor == 1 else _NO_SPARE
         if context.has_single_replica_warning(topic.name):  # In front, so that the digits stay aligned.
-            replication_factor = TextRun(
-                f"▲{replication_factor.text}", Tone.WARN, value=topic.replication_factor
-            )
+            fewest = topic.replication_factor
+            more = (
+                "+" if (counts := topic.replica_counts) and counts.is_mixed else ""
+            )  # A range does not fit.
+            replication_factor = TextRun(f"▲{number(fewest)}{more}", Tone.WARN, value=fewest)
         health = TextRun(label) if health == _OK else health
     cells: dict[str, Cell] = {
         "name": line(TextRun(safe(topic.name), value=topic.name), *_name_suffixes(topic, context)),
@@ -337,7 +339,7 @@ def _fixed_cells(topic: Topic) -> tuple[TextRun, ...]:
     """
     return (
         TextRun(_partition_count_text(topic.partition_count), value=topic.partition_count),
-        TextRun(number(topic.replication_factor), value=topic.replication_factor),
+        TextRun(str(topic.replica_counts or UNKNOWN), value=topic.replication_factor),
         TextRun(number(topic.settings.min_isr), Tone.MUTED),
         TextRun(retention_label(topic), Tone.MUTED, value=_effective_retention_ms(topic)),
     )

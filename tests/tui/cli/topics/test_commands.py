@@ -58,6 +58,7 @@ async def test_topic_list_json_includes_each_topic_and_the_data_that_could_not_b
         "internal": False,
         "partitions": 2,
         "replication_factor": 3,
+        "max_replication_factor": 3,
         "min_isr": 2,
         "health": "ok",
         "state": "ok",
