@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from ktui.adapters.cluster.config_comparison import normalize_config_value
-from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.cluster.topics import ReplicaCounts, Topic
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.topic_diff.compare import Difference, DifferenceKind, confirmed_absent, known_configs
 from ktui.adapters.topic_diff.side import Configs, Side
@@ -17,7 +17,11 @@ from ktui.adapters.topic_files.model import DeclaredTopic
 async def find_drift(
     declared: Mapping[str, DeclaredTopic], side: Side, names: Sequence[str], unchecked: Unchecked
 ) -> list[Difference]:
-    """Compare the named topics, with the files as the source. An override that they lack has None as its source."""
+    """Compare the named topics, with the files as the source.
+
+    An override that they lack has None as its source, and a config that the cluster does not know has None as its
+    target.
+    """
     actual = {name: topic for name in names if (topic := side.topics.get(name)) is not None}
     configs, missing = await gather_pair(
         known_configs(side, [name for name in actual if name in declared], unchecked),
@@ -41,9 +45,10 @@ def _layout_drift(
 ) -> Iterator[Difference]:
     if topic.is_deleting:
         unchecked.add("existence", cluster, "it is being deleted", topic.name)
+    replicas = None if wanted.replicas is None else ReplicaCounts(wanted.replicas, wanted.replicas)
     for kind, source, target in (
         (DifferenceKind.PARTITIONS, wanted.partitions, topic.partition_count or None),
-        (DifferenceKind.REPLICATION_FACTOR, wanted.replicas, topic.replication_factor),
+        (DifferenceKind.REPLICATION_FACTOR, replicas, topic.replica_counts),
     ):
         if source is not None and target is None:
             unchecked.add(kind.replace("-", " "), cluster, "it is unknown", topic.name)
@@ -57,7 +62,7 @@ def _config_drift(
     for key in sorted(wanted.configs.keys() | overrides(configs).keys()):
         source = wanted.configs.get(key)
         if key not in configs:
-            unchecked.add(key, cluster, "the broker reports no such config", wanted.name)
+            yield Difference(wanted.name, DifferenceKind.CONFIG, key, source, None)
         elif (target := configs[key].value) is None:
             unchecked.add(key, cluster, "the broker reports no value", wanted.name)
         elif source is None or (

@@ -10,6 +10,7 @@ from ktui.frozen import frozen
 
 API_GROUP: Final = "kafka.strimzi.io"
 KIND: Final = "KafkaTopic"
+CLUSTER_LABEL: Final = "strimzi.io/cluster"
 
 
 @frozen
@@ -22,3 +23,8 @@ class DeclaredTopic:
     configs: Mapping[str, str] = field(default_factory=dict)
     file: str = field(default="", compare=False)
     line: int = field(default=0, compare=False)
+    config_lines: Mapping[str, int] = field(default_factory=dict, compare=False)
+    cluster: str | None = field(default=None, compare=False)
+    """The Strimzi cluster that the resource's label names."""
+    exemption: str | None = field(default=None, compare=False)
+    """The annotation that keeps the operator from applying the resource, if it has one."""

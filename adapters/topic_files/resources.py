@@ -4,43 +4,51 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
-from decimal import Decimal
 from difflib import get_close_matches
-from typing import Final
+from functools import lru_cache
+from typing import Final, NamedTuple
 
 from yaml import MappingNode, Node, ScalarNode, SequenceNode
 
 from ktui.adapters.cluster.topic_names import impossible_name_error
 from ktui.adapters.common.text_files import typographic_quote_message
 from ktui.adapters.topic_diff.compare import is_throttle
-from ktui.adapters.topic_files.model import API_GROUP, KIND, DeclaredTopic
+from ktui.adapters.topic_files.model import API_GROUP, CLUSTER_LABEL, KIND, DeclaredTopic
+from ktui.adapters.topic_files.scalars import STANDARD_TAG, stored_text
 from ktui.adapters.topic_files.yaml_nodes import (
-    STANDARD_TAG,
     MalformedError,
     entries_of,
     is_null,
     line_of,
+    nodes_below,
     text_of,
 )
 
 _RESOURCE_FIELDS: Final = ("apiVersion", "kind", "metadata", "spec", "status")
 _SPEC_FIELDS: Final = ("topicName", "partitions", "replicas", "config")
 _COUNT: Final = re.compile(r"[1-9][0-9]{0,8}")
-_SCIENTIFIC: Final = re.compile(r"-?[0-9](\.[0-9]{1,20})?e\+?[01]?[0-9]", re.IGNORECASE)
-"""A large number as Helm renders it, such as `6.048e+08`."""
+TOPIC_IN_TEXT: Final = re.compile(rf"""\bkind["']?[ \t]*[:=][ \t"']*{KIND}\b""")
 _PLACEHOLDER: Final = re.compile(r"\$\{|\{\{")
 
 Note = Callable[[int, str], None]
 """A function that receives the line and the description of something that was ignored."""
 
 
-def declared_topics(document: Node, file: str, note: Note) -> Iterator[DeclaredTopic]:
-    """Yield the topics of a resource or a list of resources. Other kinds are skipped. Raises MalformedError."""
+class Wrapper(NamedTuple):
+    """A resource of another kind that contains topics, such as an OpenShift `Template`."""
+
+    line: int
+    kind: str
+
+
+def declared_topics(document: Node, file: str, note: Note) -> Iterator[DeclaredTopic | Wrapper]:
+    """Yield the topics of a resource or a list of resources, and the wrappers of any others. Raises MalformedError."""
     if isinstance(document, SequenceNode):
         for item in document.value:
             yield from declared_topics(item, file, note)
         return
     if not (isinstance(document, MappingNode) and _may_hold_topics(document)):
+        yield from _as_wrapper(document)
         return
     fields = entries_of(document, "the resource")
     kind, version = (_text(fields, key) or "" for key in ("kind", "apiVersion"))
@@ -56,6 +64,28 @@ def declared_topics(document: Node, file: str, note: Note) -> Iterator[DeclaredT
         raise MalformedError(line_of(document), f"the {KIND} has no apiVersion")
     elif kind == KIND:
         note(line_of(document), f"a {KIND} of {version}, because only those of {API_GROUP} are supported")
+    else:
+        yield from _as_wrapper(document)
+
+
+def _as_wrapper(document: Node) -> Iterator[Wrapper]:
+    if any(map(_is_nested_topic, nodes_below(document))):
+        kind = _values_by_key(document).get("kind")
+        yield Wrapper(line_of(document), kind[:60] if isinstance(kind, str) else "document")
+
+
+def _is_nested_topic(node: Node) -> bool:
+    """Return whether a node is a topic, or the text of one. A mere reference to the kind has no metadata."""
+    if isinstance(node, ScalarNode):
+        return KIND in node.value and "metadata" in node.value and bool(TOPIC_IN_TEXT.search(node.value))
+    fields = _values_by_key(node)
+    return fields.get("kind") == KIND and "metadata" in fields
+
+
+def _values_by_key(node: Node) -> dict[str, object]:
+    """Return the raw entries of a mapping that need not be valid."""
+    entries = node.value if isinstance(node, MappingNode) else ()
+    return {key.value: value.value for key, value in entries if isinstance(key, ScalarNode)}
 
 
 def _may_hold_topics(document: MappingNode) -> bool:
@@ -67,6 +97,7 @@ def _may_hold_topics(document: MappingNode) -> bool:
     return is_strimzi or any(key.tag == f"{STANDARD_TAG}merge" for key, _ in document.value)
 
 
+@lru_cache(maxsize=256)
 def resembles_topic(kind: str) -> bool:
     """Return whether a kind may be meant as `KafkaTopic`. No other kind of Strimzi's mentions topics."""
     return "topic" in kind.lower() or bool(get_close_matches(kind.lower(), [KIND.lower()], 1, 0.8))
@@ -90,7 +121,19 @@ def _topic(fields: Mapping[str, Node], file: str, line: int, note: Note) -> Decl
         {key: _config_value(node, key) for key, node in configs.items() if not is_throttle(key)},
         file,
         line,
+        {key: line_of(node) for key, node in configs.items()},
+        _text(entries_of(metadata.get("labels"), "metadata.labels"), CLUSTER_LABEL),
+        _exemption(entries_of(metadata.get("annotations"), "metadata.annotations")),
     )
+
+
+def _exemption(annotations: Mapping[str, Node]) -> str | None:
+    """Return the annotation that exempts a resource. The operator ignores the case only for a pause."""
+    if _text(annotations, "strimzi.io/managed") == "false":
+        return 'strimzi.io/managed: "false"'
+    if (_text(annotations, "strimzi.io/pause-reconciliation") or "").lower() == "true":
+        return 'strimzi.io/pause-reconciliation: "true"'
+    return None
 
 
 def _check_fields(fields: Mapping[str, Node], known: tuple[str, ...], note: Note) -> None:
@@ -114,9 +157,9 @@ def _text(fields: Mapping[str, Node], key: str) -> str | None:
 def _count(spec: Mapping[str, Node], key: str) -> int | None:
     if (text := _text(spec, key)) is None:
         return None
-    if not _COUNT.fullmatch(text):
+    if not _COUNT.fullmatch(count := stored_text(text, spec[key].tag)):
         raise MalformedError(line_of(spec[key]), f"{key} must be a whole number from 1, not {text[:40]!r}")
-    return int(text)
+    return int(count)
 
 
 def _config_value(node: Node, key: str) -> str:
@@ -133,8 +176,4 @@ def _config_item(node: Node, key: str) -> str:
         raise MalformedError(line_of(node), f"{key} has a placeholder instead of a value")
     if message := typographic_quote_message(text):
         raise MalformedError(line_of(node), message)
-    if node.tag == f"{STANDARD_TAG}bool":
-        return str(text.lower() in ("true", "yes", "on")).lower()
-    if _SCIENTIFIC.fullmatch(text):
-        return f"{Decimal(text):f}"
-    return text.replace("_", "") if node.tag == f"{STANDARD_TAG}int" else text
+    return stored_text(text, node.tag)

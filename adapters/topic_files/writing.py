@@ -10,8 +10,8 @@ from typing import Any, Final
 import yaml
 from yaml import MappingNode, Node, ScalarNode
 
-from ktui.adapters.topic_files.model import API_GROUP, KIND, DeclaredTopic
-from ktui.adapters.topic_files.yaml_nodes import STANDARD_TAG
+from ktui.adapters.topic_files.model import API_GROUP, CLUSTER_LABEL, KIND, DeclaredTopic
+from ktui.adapters.topic_files.scalars import STANDARD_TAG
 
 _DUMPER: Final[Any] = yaml.CSafeDumper if yaml.__with_libyaml__ else yaml.SafeDumper
 _LABEL: Final = r"[a-z0-9](?:[a-z0-9-]*[a-z0-9])?"
@@ -22,9 +22,9 @@ _MAX_STEM: Final = 200
 _UNWRAPPED: Final = 1 << 30
 
 
-def format_topics(topics: Iterable[DeclaredTopic], strimzi_cluster: str | None) -> str:
+def format_topics(topics: Iterable[DeclaredTopic], strimzi_cluster: str | None, version: str = "v1") -> str:
     """Return one YAML document per topic. The operator manages only those with its cluster's label."""
-    nodes = (_node(_resource(topic, strimzi_cluster)) for topic in topics)
+    nodes = (_node(_resource(topic, strimzi_cluster, version)) for topic in topics)
     return str(yaml.serialize_all(nodes, Dumper=_DUMPER, explicit_start=True, width=_UNWRAPPED))
 
 
@@ -36,14 +36,14 @@ def resource_name(topic: str) -> str:
     return "-".join((*words, hashlib.sha256(topic.encode()).hexdigest()[:10]))
 
 
-def _resource(topic: DeclaredTopic, strimzi_cluster: str | None) -> dict[str, object]:
+def _resource(topic: DeclaredTopic, strimzi_cluster: str | None, version: str) -> dict[str, object]:
     name = resource_name(topic.name)
     return {
-        "apiVersion": f"{API_GROUP}/v1",
+        "apiVersion": f"{API_GROUP}/{version}",
         "kind": KIND,
         "metadata": {
             "name": name,
-            "labels": {"strimzi.io/cluster": strimzi_cluster} if strimzi_cluster else None,
+            "labels": {CLUSTER_LABEL: strimzi_cluster} if strimzi_cluster else None,
         },
         "spec": {
             "topicName": None if name == topic.name else topic.name,

@@ -57,8 +57,8 @@ def test_export_equals_its_cluster_and_the_printed_commands_correct_drift(
     plain["metadata"]["name"] = f"{team}new"
     file.write_text(yaml.safe_dump_all([orders, plain]))
     drift = topic(*compare, "--json")
-    commands = [each["command"] for each in json.loads(drift.stdout)["differences"]]
-    assert (drift.returncode, len(commands)) == (1, 4)
+    commands = dict.fromkeys(each["command"] for each in json.loads(drift.stdout)["differences"])
+    assert (drift.returncode, len(commands)) == (1, 3)
     for command in commands:
         assert ktui(*shlex.split(command)).returncode == 0, command
     wait_until(lambda: topic(*compare).returncode == 0, SERVER_PATIENCE_S, "the drift is gone")

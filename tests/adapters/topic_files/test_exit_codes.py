@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import sys
 from pathlib import Path
 from unittest.mock import Mock
@@ -55,7 +56,7 @@ def diff(*topics: DeclaredTopic, options: str = "") -> object:
         pytest.param([EQUAL, MISSING], "", 1, id="missing"),
         pytest.param([HIDDEN], "ord*", 1, id="in no file"),
         pytest.param([EQUAL, HIDDEN], "", 2, id="hidden"),
-        pytest.param([UNKNOWN_CONFIG], "", 2, id="unknown config"),
+        pytest.param([UNKNOWN_CONFIG], "", 1, id="unknown config"),
         pytest.param([EQUAL], "orders pay*", 2, id="unmatched pattern"),
         pytest.param([DIFFERENT, HIDDEN], "", 1, id="different and hidden"),
         pytest.param([EQUAL, HIDDEN], "--allow-incomplete", 0, id="gap allowed"),
@@ -64,6 +65,23 @@ def diff(*topics: DeclaredTopic, options: str = "") -> object:
 )
 def test_file_diff_exits_1_for_a_difference_and_otherwise_2_for_a_gap(topics, options, code, output) -> None:
     assert diff(*topics, options=f"{options} {output}") == code
+
+
+def test_file_diff_is_incomplete_while_a_template_contains_topics(capsys) -> None:
+    Path("more.yaml").write_text("kind: Template\nobjects: [{kind: KafkaTopic, metadata: {name: a}}]")
+    Path("topics.yaml").write_text(format_topics([EQUAL], None))
+    assert run("topic diff --source-file .") == 2
+    printed = capsys.readouterr()
+    assert printed.out == ""
+    assert "could not check the topics inside the Template in more.yaml, line 1" in printed.err
+
+
+def test_pattern_does_not_report_an_unmanaged_topic_as_in_no_file(capsys) -> None:
+    exempt = 'metadata:\n  annotations: {strimzi.io/managed: "false"}'
+    text = format_topics([DIFFERENT], "a").replace("metadata:", exempt)
+    Path("topics.yaml").write_text(text + format_topics([MISSING], "a") + format_topics([HIDDEN], "b"))
+    assert run("topic diff '*' --source-file topics.yaml --strimzi-cluster a --json") == 1
+    assert [each["topic"] for each in json.loads(capsys.readouterr().out)["differences"]] == ["payments"]
 
 
 def test_file_diff_does_not_call_topics_equal_whose_configs_it_cannot_read(kafka, capsys) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from pathlib import Path
 
@@ -52,7 +53,7 @@ def test_topics_are_found_among_other_resources_with_the_values_that_kafka_would
         "preallocate": "false",
         "segment.bytes": "1000000",
         "cleanup.policy": "compact,delete",
-        "message.format.version": "2.0",
+        "message.format.version": "2",
     }
     assert read(tmp_path, MIXED) == [
         DeclaredTopic("Finance_Invoices", 12, None, configs),
@@ -96,7 +97,7 @@ def aliases(count: int, copies: int) -> str:
     ("text", "cause"),
     [
         ("# nothing yet\n", "has no KafkaTopic"),
-        (ORDERS + "spec:\n\tpartitions: 3\n", "line 6: invalid YAML"),
+        (ORDERS + "spec:\n\tpartitions: 3\n", "line 6: invalid YAML: the indentation has a tab"),
         (ORDERS + "spec:\n  partition: 3\n", "line 6: unknown field partition. Did you mean partitions?"),
         (ORDERS + "spec:\n  replicationFactor: 3\n", "Did you mean replicas?"),
         (ORDERS + "spec:\npartitions: 3\n", "line 6: partitions belongs in spec"),
@@ -125,6 +126,8 @@ def aliases(count: int, copies: int) -> str:
         (aliases(200, 1), "the nesting exceeds"),
         (aliases(9, 10), "line 7: aliases repeat more than 1,000,000"),
         (f"a: &a {'x' * 64_000}\nb: [{'*a,' * 1000}]", "line 2: aliases repeat"),
+        ('{"a": 1}\n{"a": }', "line 2: invalid JSON"),
+        (ORDERS + "".join(f"x{n}: 1\n" for n in range(101)), "more than 100 different unknown fields"),
         ("&a [*a]", "aliases repeat"),
     ],
     ids=lambda value: value[-24:],
@@ -140,6 +143,44 @@ def test_malformed_file_is_refused_with_its_name_line_and_cause(
 def test_file_beyond_the_size_limit_is_refused(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="size limit of 16 MiB"):
         read(tmp_path, "#" * (MAX_FILE_BYTES + 1))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("start", ["[", "a: ["], ids=["json", "yaml"])
+def test_file_with_too_many_values_is_refused(tmp_path: Path, start: str) -> None:
+    with pytest.raises(ConfigError, match="limit of 1,000,000 keys and values"):
+        read(tmp_path, start + "1," * 1_000_000 + "1]")
+
+
+@pytest.mark.parametrize(
+    ("written", "stored"),
+    [
+        ("0x40000000", "1073741824"), ("010", "8"), ("0o17", "15"), ("-0b11", "-3"), ("08", "8"), ("+5", "5"),
+        ("n", "false"), ("Y", "true"), ("yEs", "yEs"), ("86400000.0", "86400000"), (".5", "0.5"), ("1e3", "1000"),
+        ("9.223372036854776e+18", "9223372036854776000"), ("9223372036854775807", "9223372036854775807"),
+        ("1:30", "1:30"), ("3.0-IV1", "3.0-IV1"), ("'010'", "010"), ("!!str n", "n"), ('"1e3"', "1e3"),
+        ("1e999", "1e999"),
+    ],
+)  # fmt: skip
+def test_scalars_are_read_as_kubernetes_stores_them(tmp_path: Path, written: str, stored: str) -> None:
+    (topic,) = read(tmp_path, f"{ORDERS}spec:\n  partitions: 010\n  config:\n    a: {written}\n")
+    assert (topic.partitions, topic.configs, topic.config_lines) == (8, {"a": stored}, {"a": 8})
+
+
+@pytest.mark.parametrize(("indent", "line"), [(None, 2), ("\t", 21)])
+def test_json_may_have_surrogate_pairs_tabs_and_several_documents(tmp_path: Path, indent, line: int) -> None:
+    resources = (
+        {
+            "apiVersion": "kafka.strimzi.io/v1",
+            "kind": "KafkaTopic",
+            "metadata": {"name": name, "annotations": {"note": '🚀 "{[,:\\'}},
+            "spec": {"replicas": None, "config": {"a": 6.048e8, "b": ["010", True]}},
+        }
+        for name in "ab"
+    )
+    topics = read(tmp_path, "\n".join(json.dumps(each, indent=indent) for each in resources))
+    assert topics == [DeclaredTopic(name, configs={"a": "604800000", "b": "010,true"}) for name in "ab"]
+    assert topics[1].line == line
 
 
 def test_written_topics_read_back_equal_and_have_distinct_kubernetes_names(tmp_path: Path) -> None:

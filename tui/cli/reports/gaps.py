@@ -38,7 +38,11 @@ allow_incomplete_option: Final = click.option(
 
 
 def report_gaps(
-    gaps: Iterable[ReadFailure | str], *, faults: Iterable[ReadFailure] = (), notes: Iterable[str] = ()
+    gaps: Iterable[ReadFailure | str],
+    *,
+    faults: Iterable[ReadFailure] = (),
+    notes: Iterable[str] = (),
+    remedy: str | None = RETRY,
 ) -> ExitCode:
     """Print what is missing from a result to standard error, and return the command's exit code.
 
@@ -54,7 +58,7 @@ def report_gaps(
     print_read_failures(dict.fromkeys([*faults, *(gap for gap in missing if not isinstance(gap, str))]))
     for message in dict.fromkeys([*notes, *(gap for gap in missing if isinstance(gap, str))]):
         print_error(message)
-    return report_completeness(is_complete=not missing)
+    return report_completeness(is_complete=not missing, remedy=remedy)
 
 
 def failed_reads(faults: Iterable[ReadFailure]) -> list[ReadFailure]:

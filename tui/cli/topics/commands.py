@@ -251,6 +251,11 @@ def review_topics(target: ConnectionConfig, **given: Any) -> None:
     help="Compare with the Strimzi KafkaTopic resources in this file or directory, or - for stdin "
     "(repeatable).",
 )
+@click.option(
+    "--strimzi-cluster",
+    metavar="NAME",
+    help="With --source-file, compare only the resources whose label strimzi.io/cluster has this value.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @allow_incomplete_option
 @connection_options
@@ -259,6 +264,7 @@ def diff_topics(
     *,
     patterns: tuple[str, ...],
     files: tuple[str, ...],
+    strimzi_cluster: str | None,
     as_json: bool,
     **profiles: str | None,
 ) -> None:
@@ -269,19 +275,19 @@ def diff_topics(
     --target.
 
     With --source-file, compares only the topics that the files name, unless you give a PATTERN, and prints the
-    command that corrects each difference. Nothing is changed.
+    commands that correct the differences. Nothing is changed.
 
     Exits 1 if the topics differ, 2 if some could not be checked, and otherwise 0.
     """
     if files:
-        from ktui.adapters.common.text_files import STANDARD_INPUT
-        from ktui.adapters.topic_files.reading import read_topic_files
-        from ktui.tui.cli.topics.file_diff import diff_files
+        from ktui.tui.cli.topics.file_diff import diff_files, read_source_files
 
         cluster = resolve_target(target, **profiles)
-        declared = read_topic_files([STANDARD_INPUT if path == "-" else path for path in files])
+        declared = read_source_files(files, strimzi_cluster, cluster, patterns)
         run_command(lambda: diff_files(declared, cluster, patterns, as_json=as_json))
         return
+    if strimzi_cluster is not None:
+        raise click.UsageError("--strimzi-cluster requires --source-file.")
     from ktui.tui.cli.topics.diff import diff_topics
 
     first, second = resolve_clusters(target, **profiles)

@@ -6,12 +6,13 @@ from collections.abc import Sequence
 from contextlib import AsyncExitStack
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.formats import first_few
 from ktui.adapters.live.sides import open_side
 from ktui.adapters.topic_diff.unchecked import Unchecked
-from ktui.adapters.topic_files.exporting import export_topics
+from ktui.adapters.topic_files.exporting import export_topics, strimzi_api_version
 from ktui.adapters.topic_files.writing import format_topics
 from ktui.tui.cli.printing import print_lines
-from ktui.tui.cli.reports.gaps import report_gaps
+from ktui.tui.cli.reports.gaps import RETRY, report_gaps
 from ktui.tui.cli.selection import report_unmatched, select_topics
 
 
@@ -30,8 +31,17 @@ async def export_definitions(
         ]
         exported = await export_topics(side, topics, unchecked)
     if exported:
-        print_lines([format_topics(exported, strimzi_cluster)], end="")
+        print_lines([format_topics(exported, strimzi_cluster, strimzi_api_version(side.snapshot))], end="")
     elif not (topics or errors):
         errors = ["There is no topic to export, or you are not authorized to describe any."]
-    gaps = (f"left out topics, because ktui could not read {line}" for line in unchecked.lines())
-    return report_unmatched(errors, report_gaps(gaps))
+    gaps = [f"left out topics, because ktui could not read {line}" for line in unchecked.lines()]
+    names = {topic.name for topic in exported}
+    if mixed := [
+        f"{topic.name} ({counts})"
+        for topic in topics
+        if topic.name in names and (counts := topic.replica_counts) and counts.is_mixed
+    ]:
+        gaps.append(
+            f"wrote the highest replica count for topics whose partitions differ: {first_few(mixed, 5)}"
+        )
+    return report_unmatched(errors, report_gaps(gaps, remedy="Reassign their partitions" if mixed else RETRY))
