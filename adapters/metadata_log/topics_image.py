@@ -95,7 +95,8 @@ class PartitionTableBuilder:
     def change(self, change: PartitionChanged) -> bool:
         """Apply a change to a partition, and return whether the partition exists.
 
-        A change that names a leader increments the leader epoch, even if the leader is the same (KIP-500).
+        A change that names a leader increments the leader epoch, even if the leader is the same (KIP-500),
+        unless the change states the new epoch (KIP-1279).
         """
         index = change.partition
         if index < self.rows:
@@ -107,6 +108,8 @@ class PartitionTableBuilder:
         if change.leader is not None:
             row[Column.LEADER] = change.leader
             row[Column.LEADER_EPOCH] += 1
+        if change.leader_epoch is not None:
+            row[Column.LEADER_EPOCH] = change.leader_epoch
         if change.replicas is not None:
             row[Column.REPLICAS] = change.replicas
         if change.isr is not None:

@@ -175,7 +175,7 @@ def _decode_record(data: bytes, frame: RecordParts, kind: int, version: int) -> 
     end = frame.end - 1
     try:
         if kind == _CHANGE and version <= MAX_CHANGE_VERSION:
-            return read_partition_change(data, frame.body, end)
+            return read_partition_change(data, frame.body, end, version)
         if kind == _PARTITION and version <= MAX_PARTITION_VERSION:
             return read_partition(data, frame.body, end, version)
         if kind == _TOPIC and not version:

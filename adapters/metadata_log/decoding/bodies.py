@@ -301,6 +301,7 @@ BODY_READERS: Final[Mapping[int, tuple[int, BodyReader]]] = {
     RecordType.REGISTER_CONTROLLER: (0, _read_register_controller),
     RecordType.CLEAR_ELR: (0, _skip_record),
     RecordType.UNREGISTER_CONTROLLER: (0, _read_unregister_controller),
+    RecordType.MIRROR_TOPIC_STATE_CHANGE: (0, _skip_record),
 }
 """The newest supported version and the decoder of each record type."""
 

@@ -14,7 +14,7 @@ from functools import lru_cache
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from ktui.adapters.metadata_log.decoding.partition_records import read_change_fields
+from ktui.adapters.metadata_log.decoding.partition_records import MAX_CHANGE_VERSION, read_change_fields
 from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts
 from ktui.adapters.metadata_log.decoding.records import ISR_UNCHANGED, LEADER_UNCHANGED, PartitionChangeRun
 
@@ -132,10 +132,10 @@ def _decode_leader_and_isr(fields: bytes) -> tuple[int, int]:
     are malformed.
     """
     try:
-        leader, replicas, isr, *more = read_change_fields(fields, 0, len(fields))
+        leader, replicas, isr, *more = read_change_fields(fields, 0, len(fields), MAX_CHANGE_VERSION)
     except IndexError, struct.error, ValueError:
         return _NEEDS_FULL_DECODE
-    if replicas is not None or more != [None, None, None]:
+    if replicas is not None or any(value is not None for value in more):
         return _NEEDS_FULL_DECODE
     return LEADER_UNCHANGED if leader is None else leader, ISR_UNCHANGED if isr is None else isr
 

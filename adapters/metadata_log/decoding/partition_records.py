@@ -24,12 +24,14 @@ _STATE_UNCHANGED: Final = -1
 _ADDING_TAG: Final = 4
 _NO_TAG: Final = -1
 MAX_PARTITION_VERSION: Final = 2
-MAX_CHANGE_VERSION: Final = 2
+MAX_CHANGE_VERSION: Final = 3
+_WITH_LEADER_EPOCH: Final = 3
+_EPOCH_UNCHANGED: Final = -1
 _WITH_DIRECTORIES: Final = 1
 MAX_TOPIC_PARTITIONS: Final = 1_000_000
 """The upper bound for a partition index. A higher index means that the record is malformed."""
 
-type ChangeFields = tuple[int | None, int | None, int | None, bool | None, bool | None, bool | None]
+type ChangeFields = tuple[int | None, int | None, int | None, bool | None, bool | None, bool | None, int | None]
 """The fields of `PartitionChanged` that follow the topic and partition."""
 
 _MAX_CACHE_ENTRIES: Final = 65_536
@@ -85,10 +87,10 @@ def read_partition(data: bytes, position: int, end: int, version: int) -> Partit
     )  # fmt: skip
 
 
-def read_partition_change(data: bytes, position: int, end: int) -> PartitionChanged:
-    """Decode the body of a PartitionChange record (versions 0 to 2), whose changes are all in tagged fields."""
+def read_partition_change(data: bytes, position: int, end: int, version: int) -> PartitionChanged:
+    """Decode the body of a PartitionChange record (versions 0 to 3), whose changes are all in tagged fields."""
     index, topic = _HEAD.unpack_from(data, position)
-    fields = read_change_fields(data, position + _HEAD.size, end)
+    fields = read_change_fields(data, position + _HEAD.size, end, version)
     _check_index(index)
     change = PartitionChanged(topic, index, *fields)
     if change.adding:
@@ -106,9 +108,9 @@ def _read_adding_replicas(data: bytes, position: int, end: int) -> int:
     return replica_set_number(_read_id_array(value, 0)[0] or b"")
 
 
-def read_change_fields(data: bytes, position: int, end: int) -> ChangeFields:
+def read_change_fields(data: bytes, position: int, end: int, version: int) -> ChangeFields:
     """Decode the tagged fields of a PartitionChange record, which must end exactly at `end`."""
-    leader = replicas = isr = None
+    leader = replicas = isr = leader_epoch = None
     removing = adding = is_recovering = None
     tags, position = uvarint(data, position)
     last = _NO_TAG
@@ -129,8 +131,11 @@ def read_change_fields(data: bytes, position: int, end: int) -> ChangeFields:
         elif tag == 5:
             (state,) = struct.unpack(">b", value)
             is_recovering = None if state == _STATE_UNCHANGED else state == _RECOVERING
+        elif tag == 9 and version >= _WITH_LEADER_EPOCH:
+            (epoch,) = _INT32.unpack(value)
+            leader_epoch = None if epoch == _EPOCH_UNCHANGED else epoch
     _check_end(position, end)
-    return leader, replicas, isr, removing, adding, is_recovering
+    return leader, replicas, isr, removing, adding, is_recovering, leader_epoch
 
 
 def _check_end(position: int, end: int) -> None:

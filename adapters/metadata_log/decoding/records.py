@@ -1,7 +1,7 @@
 """Define the decoded metadata records, limited to the fields that ktui shows. Brokers and topics are identified
 by ID.
 
-They follow the schemas in `metadata/src/main/resources/common/metadata` of Kafka 3.3 to 4.4. The decoder
+They follow the schemas in `metadata/src/main/resources/common/metadata` up to metadata.version 4.5-IV1. The decoder
 discards secrets (SCRAM credentials, tokens and passwords), so they never appear here.
 """
 
@@ -46,6 +46,7 @@ class RecordType(IntEnum):
     REGISTER_CONTROLLER = 27
     CLEAR_ELR = 28
     UNREGISTER_CONTROLLER = 29
+    MIRROR_TOPIC_STATE_CHANGE = 30
 
 
 class RegisteredListener(NamedTuple):
@@ -173,6 +174,8 @@ class PartitionChanged(NamedTuple):
     """Whether replicas are being removed now."""
     adding: bool | None
     is_recovering: bool | None
+    leader_epoch: int | None = None
+    """The new leader epoch. Before version 3, a record implies it by naming a leader."""
     adding_replicas: int = EMPTY_REPLICA_SET
     """The replicas that are being added, if `adding` is true."""
 

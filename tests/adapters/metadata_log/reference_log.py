@@ -46,11 +46,11 @@ SCHEMAS: Final[Mapping[int, tuple[int, tuple[F, ...]]]] = {
         F("last_elr", "[i32]?", 2, 2),
     )),
     4: (0, (F("type", "i8"), F("resource", "str"), F("name", "str"), F("value", "str?"))),
-    5: (2, (
+    5: (3, (
         F("partition", "i32"), F("topic", "uuid"), F("isr", "[i32]?", 0, 0), F("leader", "i32", 0, 1, -2),
         F("replicas", "[i32]?", 0, 2), F("removing", "[i32]?", 0, 3), F("adding", "[i32]?", 0, 4),
         F("recovery", "i8", 0, 5, -1), F("elr", "[i32]?", 2, 6), F("last_elr", "[i32]?", 2, 7),
-        F("dirs", "[uuid]?", 1, 8),
+        F("dirs", "[uuid]?", 1, 8), F("leader_epoch", "i32", 3, 9, -1),
     )),
     7: (0, (F("broker", "i32"), F("epoch", "i64"))),
     8: (0, (F("broker", "i32"), F("epoch", "i64"))),
@@ -89,6 +89,7 @@ SCHEMAS: Final[Mapping[int, tuple[int, tuple[F, ...]]]] = {
     )),
     28: (0, (F("topic", "str"),)),
     29: (0, (F("controller", "i32"),)),
+    30: (0, (F("topic", "str"), F("mirror", "str?"), F("state", "i8"))),
 }  # fmt: skip
 """The latest version and the fields of each record type."""
 

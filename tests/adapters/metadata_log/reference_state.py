@@ -74,6 +74,8 @@ def _changed(row: Row, record: Record) -> Row:
     row = replace(row, epoch=row.epoch + 1)
     if at.get("leader", -2) != -2:
         row = replace(row, leader=at["leader"], leader_epoch=row.leader_epoch + 1)
+    if record.version >= 3 and at.get("leader_epoch", -1) != -1:
+        row = replace(row, leader_epoch=at["leader_epoch"])
     named = {
         name: tuple(at[name])
         for name in ("replicas", "isr", "removing", "adding")

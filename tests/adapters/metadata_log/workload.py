@@ -93,7 +93,7 @@ class Workload:
         """Return the records of a broker failure: many similar changes, mixed with a few others."""
         rng = self.rng
         records = []
-        version = rng.choice((0, 1, 2))
+        version = rng.choice((0, 1, 2, 3))
         for topic in rng.sample(list(self._topics), min(len(self._topics), 3)):
             for index in range(self._topics[topic]):
                 if rng.random() < 0.02:
@@ -102,7 +102,8 @@ class Workload:
                 fields: dict[str, Any] = {"partition": index, "topic": topic, "isr": isr}
                 if rng.random() < 0.3:
                     fields["leader"] = isr[0]
-                if version == 2 and len(isr) == 1:
+                    fields["leader_epoch"] = rng.randint(0, 500)
+                if version >= 2 and len(isr) == 1:
                     fields["elr"] = rng.sample(self.brokers, 2)
                 records.append(Record(5, fields, version))
         return records
@@ -123,7 +124,9 @@ class Workload:
             fields["recovery"] = rng.choice((0, 1))
         if rng.random() < 0.1:
             fields["dirs"] = [rng.randbytes(16)]
-        return Record(5, fields, rng.choice((1, 2)))
+        if rng.random() < 0.3:
+            fields["leader_epoch"] = rng.randint(0, 500)
+        return Record(5, fields, rng.choice((1, 2, 3)))
 
     def removal(self) -> list[Record]:
         if not self._topics:
@@ -148,6 +151,7 @@ class Workload:
                     Record(4, {"type": 2, "resource": "topic-1", "name": "retention.ms", "value": "1"}),
                     Record(28, {"topic": ""}),
                     Record(12, {"name": "metadata.version", "level": 33}),
+                    Record(30, {"topic": "topic-1", "mirror": "west", "state": 3}),
                     Record(26, {"token": "t"}),
                 )
             )

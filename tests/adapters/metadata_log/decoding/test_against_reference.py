@@ -36,7 +36,7 @@ from tests.adapters.metadata_log.workload import Workload
 from tests.support.sweeps import sweep
 
 NOW = 5.0
-SKIPPED_TYPES = [bytes([kind]) for kind in (10, 15, 20, 26, 28)]
+SKIPPED_TYPES = [bytes([kind]) for kind in (10, 15, 20, 26, 28, 30)]
 """Record types whose fields are not decoded."""
 MOST_PARTITIONS = 1_000_000
 
