@@ -145,8 +145,12 @@ def build_events(
         events.append(ControllerChanged(stamp, active_controller(state)))
     if journal.has_new_brokers:
         events.append(BrokersChanged(stamp, state.members.list_brokers(), is_complete=True))
+    # A topic's configs come and go with it.
+    new_or_gone = {*topics.created, *topics.removed} if journal.configs else ()
     events.extend(
-        ConfigsChanged(stamp, kind, name, changes) for (kind, name), changes in journal.configs.items()
+        ConfigsChanged(stamp, kind, name, changes)
+        for (kind, name), changes in journal.configs.items()
+        if kind != "topic" or name not in new_or_gone
     )
     if journal.acls_added or journal.acls_removed:
         events.append(AclsChanged(stamp, journal.acls_added, journal.acls_removed))
@@ -209,7 +213,8 @@ def diff_states(older: MetadataState, newer: MetadataState) -> tuple[BatchJourna
     names = {topic.name for topic in newer.topics.by_id.values()}
     changed = [topic for key, topic in newer.topics.by_id.items() if old_topics.get(key) != topic]
     removed = [topic.name for topic in old_topics.values() if topic.name not in names]
-    return journal, TopicsChange(changed, removed)
+    created = [topic.name for topic in changed if topic.id not in old_topics]
+    return journal, TopicsChange(changed, removed, created)
 
 
 def _diff_configs(

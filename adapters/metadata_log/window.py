@@ -32,6 +32,8 @@ _NO_OP_BYTES: Final = 12
 _NO_OP_END: Final = b"\x01\x14\0\0\0"
 """A `NoOpRecord` without headers. The markers that end a transaction are just as short."""
 _WAIT_S: Final = 10.0
+_SAME_CLOCK_S: Final = 5.0
+"""The difference up to which two clocks count as the same."""
 
 
 @dataclass
@@ -43,6 +45,33 @@ class LogWindow:
     batches: deque[LogBatch] = field(default_factory=deque)
     shortfall: str | None = None
     """Why the period begins later than requested."""
+    no_ops_at: tuple[float, ...] = ()
+    """The times of the last two no-ops that were read."""
+
+    def clock_skew(self, now: float) -> float:
+        """Return how far the controller's clock is ahead of this host's, which read `now` at the period's end.
+
+        An old record shows a slow clock only if a no-op is overdue. A controller may write them rarely, or never.
+        """
+        age_s = now - self.ends_at
+        if age_s < -_SAME_CLOCK_S:
+            return -age_s
+        if not self.no_ops_at:
+            return 0.0
+        longest_silence_s = self.no_ops_at[-1] - self.no_ops_at[0] + _SAME_CLOCK_S
+        writes_no_ops = self.ends_at - self.no_ops_at[-1] <= longest_silence_s
+        return -age_s if writes_no_ops and age_s > longest_silence_s else 0.0
+
+    def limit_to(self, since: float, until: float) -> None:
+        """Move the period to these times, between which nothing but the batches can have been written."""
+        if self.begins_at <= since:
+            self.shortfall = None
+        self.begins_at = min(max(self.begins_at, since), until)
+        self.ends_at = until
+        while self.batches and self.batches[0].timestamp_ms / 1000 < since:
+            self.batches.popleft()
+        while self.batches and self.batches[-1].timestamp_ms / 1000 > until:
+            self.batches.pop()
 
 
 @dataclass
@@ -54,6 +83,7 @@ class _Range:
     begins_at: float = 0.0
     """The time of the first batch, or the start of the period once a batch before it has been seen."""
     batches: list[LogBatch] = field(default_factory=list)
+    no_ops_at: deque[float] = field(default_factory=lambda: deque(maxlen=2))
 
 
 class WindowReader:
@@ -83,6 +113,7 @@ class WindowReader:
                 if part.first_offset is not None:
                     window.batches.extendleft(reversed(part.batches))
                     window.begins_at = part.begins_at
+                    window.no_ops_at = (*part.no_ops_at, *window.no_ops_at)[-2:]
                     end = part.first_offset
                 step *= 2
         except AdapterError as error:
@@ -149,10 +180,13 @@ def _extend(part: _Range, fetched: FetchedLog, end: int, since: float) -> Steps[
             part.first_offset = batch.base_offset
             part.begins_at = at
         part.next_offset = batch.last_offset + 1
+        is_no_op = len(batch.records) <= _NO_OP_BYTES and bytes(batch.records).endswith(_NO_OP_END)
+        if is_no_op:
+            part.no_ops_at.append(at)
         if at < since:
             part.batches.clear()
             part.begins_at = since
-        elif len(batch.records) > _NO_OP_BYTES or not bytes(batch.records).endswith(_NO_OP_END):
+        elif not is_no_op:
             part.batches.append(batch)
         if timer.is_over():
             yield

@@ -11,14 +11,13 @@ from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.metadata_log.follower import LogFollower
 from ktui.adapters.metadata_log.source import MetadataLogSource
 from ktui.adapters.metadata_log.window import LogWindow, WindowReader
+from ktui.adapters.past.log_assignments import EarlierAssignments
 from ktui.adapters.past.log_events import LogEvents
 from ktui.adapters.past.log_partitions import PartitionEvents
 from ktui.adapters.past.model import Past, PastQuery, PastSource, SourceUnavailableError
 
 _KEEPS_EPOCH_ON_SHRINK: Final = 12
 """The level of metadata.version 3.6-IV0. Before it, every ISR shrink names the leader again."""
-_SAME_CLOCK_S: Final = 5.0
-"""The age up to which the newest record suggests no difference between the clocks."""
 _FIRST_LOAD_POLL_S: Final = 0.1
 
 
@@ -39,19 +38,28 @@ async def read_before(follower: LogFollower, query: PastQuery) -> Past:
     if start is None or image is None:
         raise SourceUnavailableError("it is being loaded again")
     state = image.state
-    partitions = PartitionEvents(
-        dict(state.topics.by_id),
-        repeats_leaders=state.mode is Mode.MIGRATING
-        or state.features.get(METADATA_VERSION, 0) < _KEEPS_EPOCH_ON_SHRINK,
+    current = dict(state.topics.by_id)
+    repeats_leaders = (
+        state.mode is Mode.MIGRATING or state.features.get(METADATA_VERSION, 0) < _KEEPS_EPOCH_ON_SHRINK
     )
     # If the log was loaded late, polling has reported the time in between.
-    polled_s = start.at - query.until if start.at - query.until > _SAME_CLOCK_S else 0.0
+    polled_s = max(0.0, start.at - query.until)
     window = await WindowReader(follower.leading, start).read(query.span_s + polled_s)
-    skew_s = window.ends_at - start.at if abs(window.ends_at - start.at) > _SAME_CLOCK_S else 0.0
-    window.ends_at -= polled_s
-    while polled_s and window.batches and window.batches[-1].timestamp_ms / 1000 > window.ends_at:
-        window.batches.pop()
+    skew_s = window.clock_skew(start.at)
+    earlier = await asyncio.to_thread(_read_assignments, window, query)
+    # Without polling, the live timeline begins at an offset, so a clock that is slightly ahead must hide nothing.
+    until = query.until + skew_s if polled_s else max(window.ends_at, start.at + skew_s)
+    window.limit_to(min(until - query.span_s, query.since + skew_s), until)
+    partitions = PartitionEvents(current, earlier, repeats_leaders=repeats_leaders)
     return await asyncio.to_thread(_interpret, window, LogEvents(partitions, skew_s), skew_s, query)
+
+
+def _read_assignments(window: LogWindow, query: PastQuery) -> EarlierAssignments:
+    earlier = EarlierAssignments()
+    for batch in window.batches:
+        for _ in earlier.add(batch):
+            query.give_way()
+    return earlier
 
 
 def _interpret(window: LogWindow, events: LogEvents, skew_s: float, query: PastQuery) -> Past:

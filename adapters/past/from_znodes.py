@@ -15,6 +15,7 @@ from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.incident_tracker import MAX_GAP_S
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.adapters.timeline.timeline import Timeline
+from ktui.adapters.zookeeper.config_branch import has_first_configs
 from ktui.adapters.zookeeper.configs.access import RESPONSE_TIMEOUT_S, SourceAccess
 from ktui.adapters.zookeeper.connection.protocol import ZkSession
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, ZNode, decode_nodes
@@ -22,8 +23,6 @@ from ktui.adapters.zookeeper.decode import BROKER_IDS, CONFIG, CONTROLLER, parse
 
 _UNKNOWN: Final = ("downtime", "leader moves", "deleted topics", "earlier changes")
 _BATCH: Final = 1_000
-_CREATION_MS: Final = 5_000
-"""Creating a topic can write its config twice."""
 
 
 async def read_zookeeper(cluster: LiveCluster[Any], snapshot: ClusterSnapshot, query: PastQuery) -> Past:
@@ -65,7 +64,7 @@ async def read_znodes(session: ZkSession, topics: Sequence[str], query: PastQuer
         entries.append(_last_change(EventKind.CONTROLLER_MOVED, node.ctime, after=after))
     async for name, node in read("topics", f"{CONFIG}/topics", topics):
         entries.append(TimelineEntry(EventKind.TOPIC_CREATED, _stamp(node.ctime), topic=name))
-        if node.mtime - node.ctime > _CREATION_MS:
+        if not has_first_configs(node):
             entries.append(_last_change(EventKind.CONFIG_CHANGED, node.mtime, topic=name))
     return await asyncio.to_thread(_as_past, entries, (*_UNKNOWN, *hidden), query)
 

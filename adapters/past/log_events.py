@@ -11,7 +11,7 @@ from ktui.adapters.common.steps import Steps
 from ktui.adapters.metadata_log.decoding import records
 from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
 from ktui.adapters.metadata_log.decoding.batches import LogBatch
-from ktui.adapters.past.log_partitions import PartitionEvents
+from ktui.adapters.past.log_partitions import BatchBrokers, PartitionEvents
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.adapters.timeline.incident_tracker import CONTROLLER, MAX_GAP_S, TOPICS
@@ -21,6 +21,7 @@ from ktui.adapters.timeline.timeline import QUORUM, Timeline, format_topic_id
 
 _LIMIT_BYTES: Final = 10 << 20
 _CHANGES_PER_STEP: Final = 64
+_OUT_OF_SERVICE: Final = (BrokerState.FENCED, BrokerState.MISSING)
 
 
 class LogEvents:
@@ -51,12 +52,14 @@ class LogEvents:
         self._now = max(self._now, stamp.seen_at)
         self._incidents.settle()
         changes = self._committed((yield from decode_metadata_batch(batch)))
+        fenced = frozenset(broker for broker, state in self._brokers.items() if state in _OUT_OF_SERVICE)
+        self._partitions.brokers = BatchBrokers(_departing_brokers(changes), fenced)
         for number, change in enumerate(changes):
             self._add_change(change, stamp, batch.epoch)
             if number % _CHANGES_PER_STEP == 0 or isinstance(change, records.PartitionChangeRun):
                 yield
         self._incidents.add_changes(self._partitions.take_blocks(stamp))
-        self._incidents.end_reassignments(self._partitions.take_abandoned())
+        self._incidents.end_reassignments(self._partitions.take_deleted())
         self._incidents.close_healed(self._partitions.shares())
 
     def finish(self) -> TimelineSnapshot:
@@ -90,6 +93,8 @@ class LogEvents:
                 self._incidents.end_brokers([broker])
             case records.LeaderElected(id=leader):
                 self._add_election(leader, stamp, epoch)
+            case records.ConfigSet(resource_type="topic") if change.resource_name in self._partitions.created:
+                pass  # A topic's first configs are part of its creation.
             case records.ConfigSet():
                 values = {change.name: change.value}
                 self._timeline.config_changed(stamp, change.resource_type, change.resource_name, {}, values)
@@ -157,6 +162,17 @@ class LogEvents:
         assert entry.broker is not None
         state = self._brokers[entry.broker] = _STATES[entry.kind]
         self._incidents.add_broker_event(entry, state)
+
+
+def _departing_brokers(changes: list[records.MetadataChange]) -> tuple[int, ...]:
+    """Return the brokers that a batch fences, shuts down, unregisters or replaces with a new process."""
+    return tuple(
+        change.id
+        for change in changes
+        if isinstance(change, records.BrokerUnregistered)
+        or (isinstance(change, records.BrokerRegistered) and change.is_fenced)
+        or (isinstance(change, records.BrokerStateChanged) and (change.is_fenced or change.is_shutting_down))
+    )
 
 
 _STATES: Final = {

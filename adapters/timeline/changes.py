@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from array import array
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Final
@@ -88,6 +88,20 @@ class ChangeBlock:
             cause=self.cause,
             lacks_before=before == NOT_LOADED,
         )
+
+    def partition_key(self, index: int) -> tuple[str, int]:
+        """Return the topic and partition of one row."""
+        return self.topics[self.topic[index]], self.partition[index]
+
+    def select(self, rows: Iterable[int]) -> ChangeBlock:
+        """Return a block with only these rows."""
+        builder = ChangeBlockBuilder([])
+        for row in rows:
+            topic, partition = self.partition_key(row)
+            builder.add(
+                KINDS[self.kind[row]], topic, partition, self.before[row], self.after[row], self.extra[row]
+            )
+        return builder.build(self.stamp)
 
     def has_topic(self, name: str) -> bool:
         """Return whether any row concerns this topic."""

@@ -97,8 +97,6 @@ class TopicDiffer:
         """Topics that were deleted or recreated."""
         self.unclean: dict[str, dict[int, UncleanElection]] = {}
         """Elections that may have lost records, by topic and partition."""
-        self.gone_moving: dict[str, int] = {}
-        """For each deleted or recreated topic, the number of its partitions that were being reassigned."""
         self._factors: dict[Topic, int] = {}
         """The replication factors so far. Finding that of a moving topic reads all of its partitions."""
 
@@ -123,8 +121,6 @@ class TopicDiffer:
         """Record that a topic was deleted or recreated, which ends its reassignments."""
         self.gone.append(gone.name)
         self._moves.forget(gone.name)
-        if gone.moving:
-            self.gone_moving[gone.name] = len(gone.moving)
 
     def build(self) -> list[tuple[PossibleCauses, ChangeBlock]]:
         """Return the collected changes as one block for each set of possible causes."""
@@ -148,8 +144,9 @@ class TopicDiffer:
     def _compare_topic(self, old: Topic, new: Topic, rows: bytes | None) -> None:
         """Record the partition and reassignment changes between two states of the same topic."""
         moving: Collection[int] = ()
-        if old.moving or new.moving:
-            moving = {*old.moving, *new.moving}
+        unlisted = self._moves.unlisted(new.name)
+        if old.moving or new.moving or unlisted:
+            moving = {*old.moving, *new.moving, *unlisted}
         if old.table is not new.table:
             self._compare_tables(old, new, rows, moving)
         if moving and old.moving != new.moving:
@@ -207,11 +204,13 @@ class TopicDiffer:
             return
         for index in range(shared):
             if was[index] != now[index] and epochs[index] >= 0:
-                kind = self._moves.replicas_changed(
+                step = self._moves.replicas_changed(
                     new.name, index, was[index], now[index], is_moving=index in moving
                 )
-                if kind is not None:
-                    self._add_row(PossibleCauses(is_moving=True), kind, new, index, was[index], now[index])
+                if step is not None:
+                    self._add_row(
+                        PossibleCauses(is_moving=True), step.kind, new, index, step.before, step.after
+                    )
 
     def _add_flagged(self, old: Topic, new: Topic) -> set[int]:
         """Add the elections that the source itself flags as unclean, and return their partitions."""

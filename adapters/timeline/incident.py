@@ -51,8 +51,8 @@ class Incident:
     """Whether the incident's broker is still down."""
     back: IncidentItem | None = None
     healed_at: float | None = None
-    moves_ended: int = 0
-    """The number of reassignments that will never finish because their topic was deleted."""
+    moving: set[tuple[str, int]] = field(default_factory=set)
+    """The partitions whose reassignment is still in progress."""
     dropped: int = 0
     frozen: EventGroup | None = None
     """The cached immutable form of the incident, or None after a change."""

@@ -5,7 +5,7 @@ Every change is displayed immediately, but reporting it to listeners waits brief
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import field
 from typing import Final
 
@@ -16,7 +16,7 @@ from ktui.adapters.timeline.changes import ChangeBlock
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
 from ktui.adapters.timeline.incident import Incident, IncidentItem, with_sequence
 from ktui.adapters.timeline.incident_store import IncidentStore
-from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, KIND_NUMBERS, EventKind
 from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
 from ktui.frozen import mutable
 
@@ -40,6 +40,7 @@ MOVING: Final = PossibleCauses(is_moving=True)
 PARTITIONS: Final = "partitions"
 TOPICS: Final = "topics"
 REASSIGNMENT: Final = "reassignment"
+_ENDS_WITHOUT_START: Final = "reassigned"
 BROKER: Final = "broker"
 CONTROLLER: Final = "controller"
 UNCLEAN_ELECTIONS: Final = "unclean elections"
@@ -92,7 +93,8 @@ class IncidentTracker:
         self._seq = 0
         self._next_id = 1
         self._brokers: dict[int, Incident] = {}
-        self._reassignments: dict[str, Incident] = {}
+        self._reassignments: dict[tuple[str, int], Incident] = {}
+        """The incident of each partition's latest reassignment."""
         self._latest_by_group: dict[str, Incident] = {}
         self._waiting: list[tuple[Incident, IncidentItem]] = []
         self._cause_wait = CauseWait()
@@ -352,6 +354,9 @@ class IncidentTracker:
                 self._add_reassignment_changes(changes)
             elif causes == NO_CAUSES:
                 self._add_topic_changes(changes)
+            elif causes.is_moving:
+                for rows in self._by_reassignment(changes, range(changes.size)).values():
+                    self._add_partition_changes(causes, changes.select(rows))
             else:
                 self._add_partition_changes(causes, changes)
 
@@ -368,7 +373,7 @@ class IncidentTracker:
         at = changes.stamp.seen_at
         item = IncidentItem(changes, causes, self._clock() + HOLD_S[changes.stamp.source])
         incident = self._find_departure_incident(causes, at) or (
-            self._reassignments.get(changes.topics[0]) if causes.is_moving else None
+            self._reassignments.get(changes.partition_key(0)) if causes.is_moving else None
         )
         must_wait = False
         if incident is None:
@@ -428,34 +433,63 @@ class IncidentTracker:
         self._report(incident, item)
 
     def _add_reassignment_changes(self, changes: ChangeBlock) -> None:
-        """Report started or finished reassignments, and close their incident when all have finished."""
-        begins = EventKind.REASSIGNMENT_STARTED in changes.counts
-        incident = None if begins else self._reassignments.get(changes.topics[0])
-        if incident is None:
-            incident = self._recent_or_new_incident(REASSIGNMENT, changes.stamp.seen_at, MAX_GAP_S)
+        """Report ended reassignments in the incidents of their starts, and then the started ones."""
+        started = KIND_NUMBERS[EventKind.REASSIGNMENT_STARTED]
+        starts = [row for row, kind in enumerate(changes.kind) if kind == started]
+        ends = [row for row, kind in enumerate(changes.kind) if kind != started]
+        if starts:
+            self._reassignments = {key: other for key, other in self._reassignments.items() if other.is_open}
+        for incident, rows in self._by_reassignment(changes, ends).items():
+            self._end_moves(incident, changes.select(rows))
+        if starts:
+            self._start_moves(changes.select(starts))
+
+    def _by_reassignment(self, changes: ChangeBlock, rows: Iterable[int]) -> dict[Incident | None, list[int]]:
+        """Group rows by the incident of their partition's latest reassignment."""
+        groups: dict[Incident | None, list[int]] = {}
+        for row in rows:
+            groups.setdefault(self._reassignments.get(changes.partition_key(row)), []).append(row)
+        return groups
+
+    def _start_moves(self, changes: ChangeBlock) -> None:
+        """Report started reassignments, in an incident that stays open until all of them have ended."""
+        incident = self._recent_or_new_incident(REASSIGNMENT, changes.stamp.seen_at, MAX_GAP_S)
+        if incident.held and not incident.is_open:
+            incident = self._latest_by_group[REASSIGNMENT] = self._create_incident(REASSIGNMENT)
         item = IncidentItem(changes)
-        if begins:
-            self._reassignments = {
-                name: other for name, other in self._reassignments.items() if other.is_open
-            }
-            incident.head = incident.head or item
-            incident.is_open = True
-            self._reassignments.update(dict.fromkeys(changes.topics, incident))
+        incident.head = incident.head or item
+        incident.is_open = True
+        keys = list(map(changes.partition_key, range(changes.size)))
+        incident.moving.update(keys)
+        self._reassignments.update(dict.fromkeys(keys, incident))
         self._add_item(incident, item)
         self._report(incident, item)
-        if incident.is_open and _remaining_reassignments(incident) <= 0:
+
+    def _end_moves(self, incident: Incident | None, changes: ChangeBlock) -> None:
+        """Report ended reassignments, and close their incident after the last. Without a start, they stand alone."""
+        keys = list(map(changes.partition_key, range(changes.size)))
+        if incident is None or incident.moving.isdisjoint(keys):
+            incident = self._recent_or_new_incident(_ENDS_WITHOUT_START, changes.stamp.seen_at, MAX_GAP_S)
+            for key in keys:
+                self._reassignments.pop(key, None)
+        incident.moving.difference_update(keys)
+        if incident.is_open and not incident.moving:
             incident.is_open = False
             incident.healed_at = changes.at
-            incident.frozen = None
+        item = IncidentItem(changes)
+        self._add_item(incident, item)
+        self._report(incident, item)
 
-    def end_reassignments(self, gone: Mapping[str, int]) -> None:
-        """End the reassignments of deleted topics. `gone` maps each topic to its number of reassigning partitions."""
-        for name, partitions in gone.items():
-            incident = self._reassignments.pop(name, None)
-            if incident is not None and incident.is_open:
-                incident.moves_ended += partitions
-                if _remaining_reassignments(incident) <= 0:
-                    self._close_unhealed(incident)
+    def end_reassignments(self, deleted: Collection[str]) -> None:
+        """End the reassignments of deleted topics."""
+        if not deleted:
+            return
+        names = set(deleted)
+        for key in [key for key in self._reassignments if key[0] in names]:
+            incident = self._reassignments.pop(key)
+            incident.moving.discard(key)
+            if incident.is_open and not incident.moving:
+                self._close_unhealed(incident)
 
     # -- incidents --------------------------------------------------------------------------------------
 
@@ -488,12 +522,6 @@ class IncidentTracker:
 def _is_within(limit_s: float, then: float, now: float) -> bool:
     """Return whether two times differ by at most `limit_s` in either direction, since the clock may be set back."""
     return abs(now - then) <= limit_s
-
-
-def _remaining_reassignments(incident: Incident) -> int:
-    """Return the number of an incident's reassignments that are still in progress."""
-    ended = incident.counts[EventKind.REASSIGNMENT_FINISHED] + incident.moves_ended
-    return incident.counts[EventKind.REASSIGNMENT_STARTED] - ended
 
 
 def _restores_lost_leaders(incident: Incident, batch: EntryBatch) -> bool:

@@ -46,6 +46,9 @@ class EventKind(StrEnum):
     """The ISR before the change is unknown, so it may have shrunk or expanded."""
     LEADER_EPOCH_CHANGED = "leader-epoch-changed"
     """Leader epochs of a broker's preferred partitions changed at some time after that of the entry."""
+    REASSIGNMENT_CANCELED = "reassignment-canceled"
+    REASSIGNMENT_ENDED = "reassignment-ended"
+    """The source does not show whether the reassignment has finished or was canceled."""
 
 
 KINDS: Final = tuple(EventKind)
@@ -63,6 +66,13 @@ BROKER_UP_KINDS: Final = frozenset(
 UNCLEAN: Final = frozenset({EventKind.UNCLEAN_ELECTION, EventKind.POSSIBLY_UNCLEAN_ELECTION})
 LEADER_KINDS: Final = frozenset({EventKind.LEADER_MOVED, EventKind.LEADER_LOST, *UNCLEAN})
 ISR_KINDS: Final = frozenset({EventKind.ISR_SHRANK, EventKind.ISR_EXPANDED, EventKind.ISR_CHANGED})
-REASSIGNMENT_KINDS: Final = frozenset({EventKind.REASSIGNMENT_STARTED, EventKind.REASSIGNMENT_FINISHED})
+REASSIGNMENT_KINDS: Final = frozenset(
+    {
+        EventKind.REASSIGNMENT_STARTED,
+        EventKind.REASSIGNMENT_FINISHED,
+        EventKind.REASSIGNMENT_CANCELED,
+        EventKind.REASSIGNMENT_ENDED,
+    }
+)
 CONNECTOR_KINDS: Final = frozenset({EventKind.CONNECTOR_FAILED, EventKind.CONNECTOR_RECOVERED})
 TOPIC_KINDS: Final = frozenset({EventKind.TOPIC_CREATED, EventKind.TOPIC_DELETED, EventKind.PARTITIONS_ADDED})

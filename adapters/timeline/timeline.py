@@ -133,7 +133,7 @@ class Timeline:
         replaced_at = self._replaced_at
         self._replaced_at = None
         if replaced_at is not None and stamp.seen_at - replaced_at <= _FIRST_READ_S:
-            self._incidents.end_reassignments(differ.gone_moving)
+            self._incidents.end_reassignments(differ.gone)
             return  # Nobody has deleted the other cluster's topics.
         self.elections.drop_topics(differ.gone)
         self.elections.record(differ.unclean)
@@ -145,12 +145,12 @@ class Timeline:
                 "recreated",
             )
         self._incidents.add_changes(differ.build())
-        self._incidents.end_reassignments(differ.gone_moving)
+        self._incidents.end_reassignments(differ.gone)
 
     def reassignments_listed(self, stamp: Stamp, topics: TopicMap) -> None:
-        """Record the reassignments that have finished, after polling has updated `topics` with those in progress."""
+        """Record the reassignments that have ended, after polling has updated `topics` with those in progress."""
         self._lists_reassignments = True
-        steps = list(self._reassignments.drain_finished(topics))
+        steps = list(self._reassignments.drain_ended(topics))
         if steps:
             self._incidents.add_changes(
                 [(PossibleCauses(is_moving=True), _reassignment_rows(steps).build(stamp))]
@@ -307,7 +307,7 @@ class Timeline:
 
 
 def _reassignment_rows(steps: Iterable[ReassignmentTransition]) -> ChangeBlockBuilder:
-    """Return a block builder with one row for each started or finished reassignment."""
+    """Return a block builder with one row for each started or ended reassignment."""
     rows = ChangeBlockBuilder([])
     for step in steps:
         rows.add(step.kind, step.topic, step.index, step.before, step.after, 0)

@@ -20,6 +20,8 @@ _RESOURCE_TYPES: Final = {
     "topics": "topic", "brokers": "broker", "users": "user", "clients": "client-id", "ips": "ip",
 }  # fmt: skip
 _NO_OVERRIDES: Final[Mapping[str, str]] = {}
+_CREATION_MS: Final = 5_000
+"""Creating a topic can write its config twice."""
 
 
 class ConfigBranch(Branch):
@@ -65,7 +67,10 @@ class ConfigBranch(Branch):
         after = {
             name: _hash_if_sensitive(resource[0], name, value) for name, value in config.items()
         } or _NO_OVERRIDES
+        is_new_topic = resource[0] == "topic" and path not in self._overrides and has_first_configs(node)
         self._overrides[path] = after
+        if is_new_topic:
+            return []
         changes: dict[str, str | None] = {
             name: redact_value(resource[0], name, config[name])
             for name, value in after.items()
@@ -73,6 +78,11 @@ class ConfigBranch(Branch):
         }
         changes |= dict.fromkeys(before.keys() - after.keys())
         return _change_events(resource, node, changes)
+
+
+def has_first_configs(node: ZNode) -> bool:
+    """Return whether a topic's config znode is as its creation has left it."""
+    return node.mtime - node.ctime <= _CREATION_MS
 
 
 def _change_events(

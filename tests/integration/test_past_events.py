@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import json
+import os
 import time
 import uuid
-from datetime import datetime
+from datetime import UTC, datetime
 from random import Random
 
 import pytest
+from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
+from tests.integration.test_events import matches_event, seen, watching
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.commands import run_command
+from tests.support.programs.line_reader import Document
 from tests.support.programs.terminal import ktui
 
 pytestmark = [
@@ -75,3 +79,66 @@ def test_past_has_the_injected_restarts_at_their_times_and_no_others(healed: San
         assert back[0] == broker
         assert restarted_at <= back[1] <= back_at
     assert next(each["kind"] for each in events if each.get("topic") == name) == "topic-created"
+
+
+def test_cancellation_failure_and_drain_look_the_same_live_and_in_the_past(healed: Sandbox) -> None:
+    address = healed.bootstrap_servers.split(",")[0]
+    client = AdminClient({"bootstrap.servers": address, "log_level": 0})
+    name = f"agree-{uuid.uuid4().hex[:8]}"
+    new = NewTopic(name, 3, replica_assignment=[[1], [2, 1], [1, 2]], config={"retention.ms": "3600000"})
+    client.create_topics([new])[name].result(SERVER_PATIENCE_S)
+    producer = Producer({"bootstrap.servers": address, "log_level": 0})
+    for _ in range(30):
+        producer.produce(name, os.urandom(900_000), partition=0)
+    assert producer.flush(SERVER_PATIENCE_S) == 0
+
+    def run(*arguments: str) -> str:
+        result = run_command(ktui(*arguments, "-b", address))
+        assert result.returncode == 0, result.stderr
+        return result.stdout
+
+    def of_kind(lines: list[Document], prefix: str) -> list[Document]:
+        return [line for line in lines if line.get("topic") == name and line["kind"].startswith(prefix)]
+
+    def moves(lines: list[Document]) -> list[tuple[int, str]]:
+        return sorted((line["partition"], line["kind"]) for line in of_kind(lines, "reassignment"))
+
+    def impact(lines: list[Document]) -> list[tuple[int, str, str]]:
+        return sorted(
+            (line["partition"], line["kind"].partition("-")[0], str(line["to"]))
+            for line in of_kind(lines, "")
+            if line.get("cause", {}).get("broker") == 2
+        )
+
+    with watching(healed, client, *(() if healed.zookeeper else ("--live-log",))) as reader:
+        since = time.time()
+        run(
+            "partition",
+            "reassign",
+            "--assignment",
+            f"{name}:0=3",
+            "--throttle",
+            "1K",
+            "--execute",
+            "--no-wait",
+        )
+        reader.wait(seen(matches_event(name, "reassignment-started")), SERVER_PATIENCE_S)
+        run("partition", "cancel", name)
+        healed.inject_fault(FaultAction.KILL, "broker-2")
+        reader.wait(lambda lines: len(impact(lines)) >= 3, SERVER_PATIENCE_S)
+        run(
+            "partition",
+            "reassign",
+            "--assignment",
+            f"{name}:1=1:3",
+            "--assignment",
+            f"{name}:2=1:3",
+            "--execute",
+        )
+        live = reader.wait(lambda lines: len(of_kind(lines, "reassignment-finished")) >= 2, SERVER_PATIENCE_S)
+    ends = [each for each in moves(live) if each[1] != "reassignment-started"]
+    assert ends == [(0, "reassignment-canceled"), (1, "reassignment-finished"), (2, "reassignment-finished")]
+    if not healed.zookeeper:  # Znodes keep no reassignments.
+        start = datetime.fromtimestamp(since, UTC).isoformat(timespec="milliseconds")
+        past = list(map(json.loads, run("events", "--since", start, "--json", "--live-log").splitlines()))
+        assert (moves(past), impact(past)) == (moves(live), impact(live))

@@ -12,6 +12,7 @@ from uuid import uuid4
 
 import pytest
 from confluent_kafka import KafkaException
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, ResourceType
 
 from ktui.adapters.cluster.events import (
     BrokersChanged,
@@ -158,8 +159,13 @@ async def test_partition_states_read_from_znodes_match_those_that_librdkafka_rep
     await asyncio.to_thread(client.create, name, 12, 3, settings=settings)
     await loaded_source.until(lambda: loaded_source.partitions == dict(client.metadata().partitions))
     assert loaded_source.brokers == client.brokers()
+    entry = ConfigEntry("retention.ms", "60000", incremental_operation=AlterConfigOpType.SET)
+    admin = AdminClient({"bootstrap.servers": healed.bootstrap_servers, "log_level": 0})
+    resource = ConfigResource(ResourceType.TOPIC, name, incremental_configs=[entry])
+    await asyncio.to_thread(admin.incremental_alter_configs([resource])[resource].result)
     await loaded_source.until(lambda: loaded_source.configs)
-    assert [(event.resource_name, event.changes) for event in loaded_source.configs] == [(name, settings)]
+    changes = [(event.resource_name, event.changes) for event in loaded_source.configs]
+    assert changes == [(name, {"retention.ms": "60000"})]
     assert loaded_source.topics[name].id is not None
     await asyncio.to_thread(client.delete, name)
     await loaded_source.until(lambda: name not in loaded_source.topics)

@@ -57,6 +57,8 @@ _COUNT_LABELS: Final = {
     EventKind.CONTROLLER_MOVED: ("controller change", "controller changes"),
     EventKind.REASSIGNMENT_STARTED: ("reassignment started", "reassignments started"),
     EventKind.REASSIGNMENT_FINISHED: ("partition reassigned", "partitions reassigned"),
+    EventKind.REASSIGNMENT_CANCELED: ("reassignment canceled", "reassignments canceled"),
+    EventKind.REASSIGNMENT_ENDED: ("reassignment ended", "reassignments ended"),
     EventKind.TOPIC_CREATED: ("topic created", "topics created"),
     EventKind.TOPIC_DELETED: ("topic deleted", "topics deleted"),
     EventKind.PARTITIONS_ADDED: ("partition increase", "partition increases"),
@@ -65,6 +67,11 @@ _COUNT_LABELS: Final = {
     EventKind.FEATURE_CHANGED: ("feature changed", "features changed"),
 }
 """The singular and plural label of each counted event kind, most severe first."""
+_REASSIGNMENT_ENDS: Final = {
+    EventKind.REASSIGNMENT_FINISHED: "finished",
+    EventKind.REASSIGNMENT_CANCELED: "canceled",
+    EventKind.REASSIGNMENT_ENDED: "finished or canceled",
+}
 _LEADER_LABELS: Final = {
     EventKind.UNCLEAN_ELECTION: "UNCLEAN leader",
     EventKind.POSSIBLY_UNCLEAN_ELECTION: "possibly unclean leader",
@@ -136,6 +143,11 @@ def describe_entry(entry: TimelineEntry) -> str:
 
 def _describe_reassignment(entry: TimelineEntry) -> str:
     """Describe the start or end of a reassignment. Polling may detect one before its target replicas are known."""
+    if entry.kind in _REASSIGNMENT_ENDS and (
+        entry.after is None or entry.kind is not EventKind.REASSIGNMENT_FINISHED
+    ):
+        replicas = "" if entry.after is None else f", replicas are {_format_value(entry.after)}"
+        return f"reassignment {_REASSIGNMENT_ENDS[entry.kind]}{replicas}"
     is_start = entry.kind is EventKind.REASSIGNMENT_STARTED
     is_same = entry.before == entry.after
     if is_same:
@@ -263,17 +275,37 @@ def event_group_title(group: EventGroup) -> str:
 
 def _reassignment_title(group: EventGroup, head: TimelineEntry) -> str:
     """Return the title for a group of reassignments, such as `19 partitions reassigned from broker 2`."""
-    count = group.counts[EventKind.REASSIGNMENT_STARTED]
-    label = entry_subject(head) if count == 1 else f"{count:,} partitions"
+    started = group.counts[EventKind.REASSIGNMENT_STARTED]
+    kind = _titled_kind(group)
+    is_running = group.is_open or isinstance(group, Unfinished)
+    count = (
+        started - group.counts.get(EventKind.REASSIGNMENT_CANCELED, 0) if is_running else group.counts[kind]
+    )
+    if not is_running and kind is not EventKind.REASSIGNMENT_FINISHED:
+        singular, plural = _COUNT_LABELS[kind]
+        return f"{entry_subject(head)} {singular}" if started == 1 else counted(count, singular, plural)
+    label = entry_subject(head) if started == 1 else counted(count, "partition")
     entries = map(group.entry, range(min(group.size, MAX_SCANNED_ENTRIES)))
     removed_sets = [
         removed
         for entry in entries
-        if entry.kind in REASSIGNMENT_KINDS and (removed := _removed_replicas(entry))
+        if entry.kind is EventKind.REASSIGNMENT_FINISHED and (removed := _removed_replicas(entry))
     ]
     common = frozenset.intersection(*removed_sets) if removed_sets else frozenset()
     source = f" from broker {min(common)}" if len(common) == 1 else ""
-    return f"{label} {'being ' if group.is_open or isinstance(group, Unfinished) else ''}reassigned{source}"
+    return f"{label} {'being ' if is_running else ''}reassigned{source}"
+
+
+def _titled_kind(group: EventGroup) -> EventKind:
+    """Return the kind of event that the title of a group of reassignments counts."""
+    found = (kind for kind in _REASSIGNMENT_ENDS if group.healed_at is not None and group.counts.get(kind))
+    return next(found, EventKind.REASSIGNMENT_STARTED)
+
+
+def _reassignment_outcome(group: EventGroup) -> str:
+    """Return `done` if all reassignments of a closed group have finished, or else `ended`."""
+    finished = group.counts.get(EventKind.REASSIGNMENT_FINISHED, 0)
+    return "done" if finished >= group.counts[EventKind.REASSIGNMENT_STARTED] else "ended"
 
 
 def _removed_replicas(entry: TimelineEntry) -> frozenset[int]:
@@ -348,6 +380,7 @@ def describe_consequences(group: EventGroup) -> str:
     if group.head.kind is EventKind.REASSIGNMENT_STARTED:
         counts.pop(EventKind.REASSIGNMENT_STARTED, None)
         counts.pop(EventKind.REASSIGNMENT_FINISHED, None)
+        counts.pop(_titled_kind(group), None)
     if group.head.kind is EventKind.CONTROLLER_MOVED:
         counts.pop(EventKind.CONTROLLER_MOVED, None)
     return ", ".join(_count_phrases(counts))
@@ -377,7 +410,7 @@ def describe_outcome(group: EventGroup, now: float | None = None) -> str:
     if group.healed_at is not None:
         duration = group.healed_at - group.started_at
         if group.head is not None and group.head.kind is EventKind.REASSIGNMENT_STARTED:
-            return f"done after {age(duration)}"
+            return f"{_reassignment_outcome(group)} after {age(duration)}"
         is_connector_failure = group.head is not None and group.head.kind is EventKind.CONNECTOR_FAILED
         had_impact = group.size + group.dropped > 2 or group.back is not None or is_connector_failure
         if group.head is not None and group.head.kind in BROKER_UP_KINDS:
@@ -395,7 +428,8 @@ def short_outcome(group: EventGroup, now: float) -> str:
     if group.healed_at is not None:
         if (text := describe_outcome(group)) in ("", "resolved"):
             return text
-        word = "done" if group.head and group.head.kind is EventKind.REASSIGNMENT_STARTED else "resolved"
+        is_reassignment = group.head is not None and group.head.kind is EventKind.REASSIGNMENT_STARTED
+        word = _reassignment_outcome(group) if is_reassignment else "resolved"
         return f"{word} {age(group.healed_at - group.started_at)}"
     return f"ongoing {age(now - group.started_at)}" if group.is_open else describe_outcome(group)
 

@@ -31,7 +31,9 @@ _WITH_DIRECTORIES: Final = 1
 MAX_TOPIC_PARTITIONS: Final = 1_000_000
 """The upper bound for a partition index. A higher index means that the record is malformed."""
 
-type ChangeFields = tuple[int | None, int | None, int | None, bool | None, bool | None, bool | None, int | None]
+type ChangeFields = tuple[
+    int | None, int | None, int | None, bool | None, bool | None, bool | None, int | None
+]
 """The fields of `PartitionChanged` that follow the topic and partition."""
 
 _MAX_CACHE_ENTRIES: Final = 65_536

@@ -7,6 +7,7 @@ from random import Random
 
 import pytest
 
+from ktui.adapters.cluster.events import ConfigsChanged
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.metadata_log.window import WindowReader
 from ktui.adapters.past.from_log import read_before
@@ -150,7 +151,7 @@ async def test_topics_configs_reassignments_and_unclean_elections_are_listed() -
         "new partitions 1 → 2",
         "new retention.ms = 1h",
         "new reassignment started",
-        "new reassignment ended, replicas remain 1,2,3",
+        "new reassignment canceled, replicas are 1,2,3",
         "new UNCLEAN leader 1 → 2",
         "new topic deleted",
         "None topic deleted  ID AAAAAAAAAAAAAAAAAAAD6A",
@@ -159,7 +160,7 @@ async def test_topics_configs_reassignments_and_unclean_elections_are_listed() -
 
 @pytest.mark.parametrize("is_one_batch", [True, False])
 @pytest.mark.parametrize(
-    ("ending", "topics"), [([END], ["inside", "inside", "after"]), ([ABORT], ["after"]), ([], [])]
+    ("ending", "topics"), [([END], ["inside", "t0", "after"]), ([ABORT], ["after"]), ([], [])]
 )
 async def test_changes_of_a_transaction_are_events_only_if_it_commits(
     ending: list[Record], topics: list[str], is_one_batch: bool
@@ -167,7 +168,7 @@ async def test_changes_of_a_transaction_are_events_only_if_it_commits(
     controller = quiet_until_recently()
     batches = [
         [BEGIN, build.topic("inside", topic_id(8)), build.partition(0, topic_id(8))],
-        [Record(4, {"type": 2, "resource": "inside", "name": "retention.ms", "value": "1"})],
+        [Record(4, {"type": 2, "resource": "t0", "name": "retention.ms", "value": "1"})],
         ending,
         [build.topic("after", topic_id(9)), build.partition(0, topic_id(9))],
     ]
@@ -175,6 +176,66 @@ async def test_changes_of_a_transaction_are_events_only_if_it_commits(
         controller.write(records)
     past = await read(await connected(controller))
     assert Counter(entry.topic for entry in entries(past)) == Counter(topics)
+
+
+async def test_first_configs_of_a_topic_are_no_change() -> None:
+    controller = quiet_until_recently()
+    config = Record(4, {"type": 2, "resource": "new", "name": "retention.ms", "value": "1"})
+    following = await connected(controller)
+    live = []
+    for records in ([build.topic("new", topic_id(9)), config, build.partition(0, topic_id(9))], [config]):
+        controller.write(records)
+        live.append(sum(isinstance(event, ConfigsChanged) for event in await following.follow()))
+    assert live == [0, 1]
+    past = await read(await connected(controller))
+    assert [entry.kind for entry in entries(past)] == ["topic-created", "config-changed"]
+
+
+@pytest.mark.parametrize("no_op_gap_s", [None, 2 * HOUR])
+@pytest.mark.parametrize(("idle_s", "kinds"), [(HOUR + 60, []), (HOUR - 60, ["topic-created"])])
+async def test_idle_log_is_not_taken_for_a_slow_clock(
+    idle_s: int, kinds: list[str], no_op_gap_s: int | None
+) -> None:
+    controller = Controller(4 * HOUR + idle_s)
+    controller.now += 2 * HOUR
+    if no_op_gap_s is None:
+        controller.now += 2 * HOUR
+    else:
+        controller.wait(0)
+        controller.wait(no_op_gap_s)
+    controller.write([build.topic("new", topic_id(9)), build.partition(0, topic_id(9))])
+    following = Following(controller.quorum)
+    await following.load()
+    assert following.follower.first_load is not None
+    query = PastQuery(following.follower.first_load.at)
+    past = await read_before(following.follower, query)
+    assert [(entry.kind, entry.stamp.seen_at) for entry in entries(past)] == [
+        (kind, controller.now) for kind in kinds
+    ]
+    assert (past.begins_at, past.ends_at, past.notes) == (query.since, query.until, ())
+
+
+async def test_slow_clock_is_noticed_although_the_newest_record_is_no_no_op() -> None:
+    controller = Controller(HOUR / 2, skew_s=-2 * HOUR)
+    controller.catch_up()
+    controller.lose(2)
+    following = Following(controller.quorum)
+    await following.load()
+    past = await read(following)
+    assert summaries(past)[-1].startswith("broker 2 fenced")
+    assert "behind this host" in past.notes[-1]
+
+
+async def test_changes_that_polling_reported_before_the_log_was_loaded_are_not_repeated() -> None:
+    controller = quiet_until_recently()
+    controller.now = time.time() - 4
+    controller.lose(1)
+    controller.wait(2)
+    polled_from = controller.now - 1
+    controller.lose(2)
+    following = await connected(controller)
+    past = await read_before(following.follower, PastQuery(polled_from))
+    assert ([group.broker for group in past.groups], past.ends_at) == ([1], polled_from)
 
 
 async def test_expired_log_shortens_the_period_instead_of_reporting_calm() -> None:

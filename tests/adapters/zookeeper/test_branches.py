@@ -74,6 +74,16 @@ async def test_change_to_a_topic_config_znode_emits_an_event_with_the_changed_co
     assert (event.stamp.happened_at, event.stamp.position) == (node.written_at, node.mzxid)
 
 
+async def test_first_configs_of_a_topic_are_no_change(settled: Watched) -> None:
+    config(settled.tree, "topics/new", {"retention.ms": "6"}, 9_006)
+    config(settled.tree, "topics/orders", {"retention.ms": "7"}, 9_007)
+    await settled.until(lambda: settled.of(ConfigsChanged))
+    config(settled.tree, "topics/new", {"retention.ms": "6", "segment.ms": "8"}, 9_008)
+    await settled.until(lambda: len(settled.of(ConfigsChanged)) >= 2)
+    changes = [event.changes for event in settled.of(ConfigsChanged) if event.resource_name == "new"]
+    assert changes == [{"segment.ms": "8"}]
+
+
 async def test_empty_user_znode_causes_no_error_if_the_user_has_only_per_client_quotas(
     settled: Watched,
 ) -> None:
@@ -176,7 +186,9 @@ async def test_zookeeper_broker_changes_are_reported_before_the_resulting_leader
     ],
 )
 def test_config_znode_path_maps_to_a_resource_type_and_name(path: str, resource: tuple[str, str]) -> None:
-    (event,) = ConfigBranch().update(path, ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
+    branch = ConfigBranch()
+    assert branch.update(path, ZNode(b'{"config":{}}', 0, 1, 1)) == []
+    (event,) = branch.update(path, ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
     assert isinstance(event, ConfigsChanged)
     assert (event.resource_type, event.resource_name) == resource
 
