@@ -51,11 +51,14 @@ class _Unlisted:
     adding: tuple[int, ...]
     lists: int = 0
 
-    def is_complete(self, topic: Topic, index: int) -> bool:
-        """Return whether all new replicas are in sync, and none is left to remove. Kafka lists those last."""
+    def leaves_replicas_unchanged(self, topic: Topic, index: int) -> bool:
+        """Return whether the current replicas are final. Kafka lists those that it is removing last."""
         replicas = lookup_replicas(_set_number(topic, index))
         in_sync = lookup_replicas(_set_number(topic, index, Column.ISR))
-        return bool(replicas) and replicas[-1] in self.adding and set(self.adding) <= set(in_sync)
+        if any(broker in replicas and broker not in in_sync for broker in self.adding):
+            return False
+        only_adds = bool(replicas) and replicas[-1] in self.adding
+        return only_adds or self.lists >= _LISTS_UNTIL_FINAL
 
     def end(self, name: str, index: int, after: int) -> ReassignmentTransition:
         """Return the reassignment's end with these final replicas."""
@@ -105,7 +108,7 @@ class ReassignmentDetector:
     def replicas_changed(
         self, name: str, index: int, before: int, after: int, *, is_moving: bool
     ) -> ReassignmentTransition | None:
-        """Handle a change of a partition's replicas, and return the end that it implies, or None if there is none yet."""
+        """Handle a change of a partition's replicas, and return the end that it implies, if any."""
         unlisted = self._unlisted.get(name, {})
         if index in unlisted and set(lookup_replicas(before)) < set(lookup_replicas(after)):
             unlisted[index].during = after  # The replicas have only now caught up with the start.
@@ -138,7 +141,7 @@ class ReassignmentDetector:
         """Yield the ends that leave the replicas as they were during the reassignment."""
         for index, move in self._unlisted.pop(topic.name, {}).items():
             move.lists += 1
-            if move.lists >= _LISTS_UNTIL_FINAL or move.is_complete(topic, index):
+            if move.leaves_replicas_unchanged(topic, index):
                 yield move.end(topic.name, index, move.during)
             else:
                 self._unlisted.setdefault(topic.name, {})[index] = move

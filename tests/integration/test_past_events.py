@@ -15,7 +15,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from tests.integration.test_events import matches_event, seen, watching
+from tests.integration.event_stream import matches_event, seen, watching
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.commands import run_command
@@ -85,7 +85,7 @@ def test_cancellation_failure_and_drain_look_the_same_live_and_in_the_past(heale
     address = healed.bootstrap_servers.split(",")[0]
     client = AdminClient({"bootstrap.servers": address, "log_level": 0})
     name = f"agree-{uuid.uuid4().hex[:8]}"
-    new = NewTopic(name, 3, replica_assignment=[[1], [2, 1], [1, 2]], config={"retention.ms": "3600000"})
+    new = NewTopic(name, 3, replica_assignment=[[1, 3], [2, 1], [1, 2]], config={"retention.ms": "3600000"})
     client.create_topics([new])[name].result(SERVER_PATIENCE_S)
     producer = Producer({"bootstrap.servers": address, "log_level": 0})
     for _ in range(30):
@@ -105,7 +105,7 @@ def test_cancellation_failure_and_drain_look_the_same_live_and_in_the_past(heale
 
     def impact(lines: list[Document]) -> list[tuple[int, str, str]]:
         return sorted(
-            (line["partition"], line["kind"].partition("-")[0], str(line["to"]))
+            (line["partition"], line["kind"].partition("-")[0], str(line.get("to")))
             for line in of_kind(lines, "")
             if line.get("cause", {}).get("broker") == 2
         )
@@ -116,7 +116,7 @@ def test_cancellation_failure_and_drain_look_the_same_live_and_in_the_past(heale
             "partition",
             "reassign",
             "--assignment",
-            f"{name}:0=3",
+            f"{name}:0=1:2",
             "--throttle",
             "1K",
             "--execute",

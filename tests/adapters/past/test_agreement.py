@@ -17,8 +17,8 @@ from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import BROKER_UP_KINDS, ISR_KINDS, REASSIGNMENT_KINDS, EventKind
 from ktui.tui.text.events import describe_outcome, event_group_title
 from tests.adapters.past.controller import Controller
+from tests.adapters.past.reading import HOUR, connected, entries, read
 from tests.adapters.past.schedules import Schedule
-from tests.adapters.past.test_from_log import HOUR, connected, entries, read
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster
 
 ENDS = REASSIGNMENT_KINDS - {EventKind.REASSIGNMENT_STARTED}

@@ -19,23 +19,12 @@ from tests.adapters.metadata_log import record_builders as build
 from tests.adapters.metadata_log.followers import Following
 from tests.adapters.metadata_log.reference_log import Record
 from tests.adapters.past.controller import BROKERS, Controller, Fact, topic_id
+from tests.adapters.past.reading import HOUR, connected, entries, read
 
-HOUR = 3600
 T0 = topic_id(0)
 BEGIN = Record(23, {})
 END = Record(24, {})
 ABORT = Record(25, {})
-
-
-async def connected(controller: Controller) -> Following:
-    controller.catch_up()
-    following = Following(controller.quorum)
-    await following.load()
-    return following
-
-
-async def read(following: Following) -> Past:
-    return await read_before(following.follower, PastQuery(time.time()))
 
 
 def quiet_until_recently() -> Controller:
@@ -43,10 +32,6 @@ def quiet_until_recently() -> Controller:
     controller.wait(HOUR)
     controller.wait(1.5 * HOUR)
     return controller
-
-
-def entries(past: Past) -> list[TimelineEntry]:
-    return [group.entry(index) for group in past.groups for index in range(group.size)]
 
 
 def summaries(past: Past) -> list[str]:

@@ -90,6 +90,15 @@ def test_list_from_just_before_the_start_does_not_finish_a_reassignment() -> Non
     assert steps(cluster) == ["started"]
 
 
+def test_end_waits_for_replicas_that_are_late() -> None:
+    cluster = started(POLL, topic("a", row((1, 3, 2), (3,))))
+    cluster.apply(MovingChanged(cluster.stamp(), {"a": (0,)}, {"a": ((0, (3,)),)}))
+    for _ in range(10):
+        cluster.apply(MovingChanged(cluster.stamp(), {}))
+    cluster.apply(cluster.topics(topic("a", row((1, 2)))))
+    assert steps(cluster) == ["started", "canceled"]
+
+
 def test_each_end_is_counted_in_the_group_of_its_start() -> None:
     old, wide, new = (1, 2), (1, 3, 2), (1, 3)
 

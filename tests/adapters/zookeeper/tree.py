@@ -58,7 +58,8 @@ class Tree:
             self.put(parent)
         at = WRITTEN_AT_MS + self.zxid
         below = held.pzxid if held else self.zxid
-        self.nodes[path] = ZNode(raw, held.version + 1 if held else 0, czxid, self.zxid, 0, at, below)
+        version = held.version + 1 if held else 0
+        self.nodes[path] = ZNode(raw, version, czxid, self.zxid, 0, at, below, held.ctime if held else at)
         if held is None and path != "/":
             self._child_changed(parent)
         self._notify("data", path)
