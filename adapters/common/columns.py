@@ -12,6 +12,9 @@ from operator import itemgetter
 from typing import Any, Final
 
 PRINTABLE_ASCII: Final = bytes(range(0x20, 0x7F))
+_CONTROLS: Final = [*map(chr, range(0x20)), "\x7f"]
+_LONG_TEXT: Final = 2_000
+"""The length from which a `memchr` for each control character is faster than one loop over the bytes."""
 
 
 def map_distinct[H: Hashable, T](convert: Callable[[H], T], column: Sequence[H]) -> list[T]:
@@ -71,4 +74,15 @@ def join_runs(separator: str, cells: Iterable[str], lengths: Sequence[int]) -> l
 
 def is_printable_ascii(text: str) -> bool:
     """Return whether the text has only ASCII without control characters. This is faster than `str.isprintable`."""
-    return text.isascii() and not text.encode().translate(None, PRINTABLE_ASCII)
+    return text.isascii() and not unusual_characters(text)
+
+
+def unusual_characters(text: str) -> str:
+    """Return the characters of a text that are not printable ASCII, each at least once."""
+    if len(text) > _LONG_TEXT and text.isascii():
+        return "".join(filter(text.__contains__, _CONTROLS))
+    return (
+        text.encode("utf-8", "surrogatepass")
+        .translate(None, PRINTABLE_ASCII)
+        .decode("utf-8", "surrogatepass")
+    )

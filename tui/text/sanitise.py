@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from itertools import repeat
+from typing import Final
 
-from ktui.adapters.common.columns import is_printable_ascii
+from ktui.adapters.common.columns import unusual_characters
 
+_MAX_PASSES: Final = 16
+"""The number of different characters up to which a pass for each is faster than `str.translate`."""
 _can_be_shown: Callable[[str], bool] = str.isprintable
 
 
@@ -26,16 +30,20 @@ def safe(text: str) -> str:
     line and paragraph separators, lone surrogates, private-use and unassigned characters, and anything that
     the terminal cannot display.
     """
-    if _can_be_shown(text):
-        return text
-    return text.translate(
-        {ord(each): _escape_character(each) for each in set(text) if not _can_be_shown(each)}
-    )
+    return text if _can_be_shown(text) else safe_all((text,))[0]
 
 
 def safe_all(texts: Sequence[str]) -> Sequence[str]:
-    """Apply `safe` to each text. One test settles most batches."""
-    return texts if is_printable_ascii("".join(texts)) else list(map(safe, texts))
+    """Apply `safe` to each text. One search finds the characters to escape in all of them."""
+    if _can_be_shown(unusual := unusual_characters("".join(texts))):
+        return texts
+    escapes = {each: _escape_character(each) for each in set(unusual) if not _can_be_shown(each)}
+    if len(escapes) > _MAX_PASSES:
+        table = str.maketrans(escapes)
+        return [text if _can_be_shown(text) else text.translate(table) for text in texts]
+    for character, escape in escapes.items():
+        texts = list(map(str.replace, texts, repeat(character), repeat(escape)))
+    return texts
 
 
 def _escape_character(character: str) -> str:
