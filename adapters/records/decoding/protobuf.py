@@ -67,25 +67,25 @@ def create_reader(schema: Schema) -> SchemaReader:
     resolve_class = _class_resolver(file, schema.message)
     has_floats = any(map(_may_have_floats, _reachable_messages(messages)))
 
-    def parse(payload: bytes) -> Any:
-        kind, start = resolve_class(payload)
-        return kind.FromString(payload[start:])
+    def parse_all(payloads: Sequence[bytes]) -> list[Any]:
+        places = zip(map(resolve_class, payloads), payloads, strict=True)
+        return [kind.FromString(payload[start:]) for (kind, start), payload in places]
 
     def dump_all(contents: Sequence[Any]) -> list[str]:
-        documents = list(map(writer.to_json, contents))
+        documents = writer.to_json(contents)
         return list(map(_ENCODER.encode, documents)) if has_floats else dump_plain_json(documents)
 
     def read_many(payloads: Sequence[bytes]) -> DecodedPayloads:
-        contents = list(map(parse, payloads))
+        contents = parse_all(payloads)
         texts = dump_all(contents)
-        kinds = [(each.__class__, _discard_unknown_fields(each)) for each in contents]
-        return DecodedPayloads(texts, kinds)
+        kinds = zip(map(type, contents), _discard_unknown_fields(contents), strict=True)
+        return DecodedPayloads(texts, list(kinds))
 
     reader = SchemaReader(
-        lambda payload: dump_all([parse(payload)])[0],
+        lambda payload: dump_all(parse_all([payload]))[0],
         lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name),
         _fingerprint(messages),
-        has_unknown_fields=lambda payload: _discard_unknown_fields(parse(payload)),
+        has_unknown_fields=lambda payload: _discard_unknown_fields(parse_all([payload]))[0],
         read_many=read_many,
     )
     return _with_connect_types(reader, messages)
@@ -121,11 +121,14 @@ def _class_resolver(file: Any, default_message: str | None) -> Callable[[bytes],
     return resolve_class
 
 
-def _discard_unknown_fields(content: Any) -> bool:
-    """Remove the fields that a message's schema lacks, and return whether there were any."""
-    size = len(content.SerializePartialToString())
-    content.DiscardUnknownFields()
-    return len(content.SerializePartialToString()) != size
+def _discard_unknown_fields(contents: Sequence[Any]) -> list[bool]:
+    """Remove the fields that the schema lacks from each message, and return whether it had any."""
+    sizes = [len(content.SerializePartialToString()) for content in contents]
+    for content in contents:
+        content.DiscardUnknownFields()
+    return [
+        len(content.SerializePartialToString()) != size for content, size in zip(contents, sizes, strict=True)
+    ]
 
 
 def _reachable_messages(messages: Iterable[Any]) -> Iterable[Any]:

@@ -8,10 +8,13 @@ Format".
 from __future__ import annotations
 
 from base64 import b64encode
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any, Final
 
 from google.protobuf import json_format, message, message_factory
+
+from ktui.adapters.common.columns import map_distinct
+from ktui.adapters.records.decoding.protobuf_printer import PlannedPrinter, map_key
 
 _CONVERSION_ERRORS: Final = (json_format.Error, ValueError, TypeError)
 
@@ -21,6 +24,7 @@ class ProtobufJsonWriter:
 
     def __init__(self, pool: Any) -> None:
         self._pool = pool
+        self._printer = PlannedPrinter(pool)
         self._fallbacks: dict[str, Callable[[Any], object]] = {
             "google.protobuf.Timestamp": _raw_time_fields,
             "google.protobuf.Duration": _raw_time_fields,
@@ -33,22 +37,20 @@ class ProtobufJsonWriter:
             "google.protobuf.Any": self._convert_any,
         }
 
-    def to_json(self, content: Any) -> Any:
-        """Convert a message to a value that `json.dumps` accepts."""
-        try:
-            return self._convert_standard(content)
-        except _CONVERSION_ERRORS:
-            return self._convert_leniently(content)
+    def to_json(self, contents: Sequence[Any]) -> list[Any]:
+        """Convert messages to values that `json.dumps` accepts."""
+        converters = map_distinct(self._printer.converter, list(map(type, contents)))
+        documents = []
+        for convert, content in zip(converters, contents, strict=True):
+            try:
+                documents.append(convert(content))
+            except _CONVERSION_ERRORS:
+                documents.append(self._convert_leniently(content))
+        return documents
 
     def _convert_standard(self, content: Any) -> Any:
         """Convert a message with Protobuf's own JSON mapping, which raises if any value has no JSON form."""
-        return json_format.MessageToDict(
-            content,
-            # Conditions can also match 0, false and empty values.
-            always_print_fields_with_no_presence=True,
-            preserving_proto_field_name=True,
-            descriptor_pool=self._pool,
-        )
+        return self._printer.converter(type(content))(content)
 
     def _convert_leniently(self, content: Any) -> Any:
         """Convert each nested message separately, using fallbacks for values that have no JSON form."""
@@ -80,10 +82,7 @@ class ProtobufJsonWriter:
 
     def _convert_map(self, content: Any) -> dict[str, Any]:
         """Convert a map with message values to a dict with string keys."""
-        return {
-            str(key).lower() if isinstance(key, bool) else str(key): self._convert_leniently(value)
-            for key, value in content.items()
-        }
+        return {map_key(key): self._convert_leniently(value) for key, value in content.items()}
 
     def _convert_value(self, value: Any) -> object:
         """Convert a `google.protobuf.Value` that the standard mapping rejects, writing NaN and infinity as strings."""
