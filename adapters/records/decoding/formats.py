@@ -45,10 +45,15 @@ _APICURIO: Final = re.compile(rb"\x00{5}(?!\x00{4}).{5}", re.DOTALL)
 """A zero byte, an ID of eight bytes and the start of a payload."""
 
 
+def has_binary_start(data: bytes) -> bool:
+    """Return whether data has a binary control character near its start."""
+    return _CONTROL_BYTES.search(data, 0, _SNIFFED_BYTES) is not None
+
+
 def is_text(data: bytes) -> bool:
     """Return whether data is UTF-8 without binary control characters, judging long data by its two ends."""
     head = data[:_SNIFFED_BYTES]
-    if _CONTROL_BYTES.search(head) or (len(data) > len(head) and 0 in data[-12:]):
+    if has_binary_start(head) or (len(data) > len(head) and 0 in data[-12:]):
         return False
     try:
         head.decode()

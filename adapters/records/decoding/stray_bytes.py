@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.records.decoding.formats import is_text
+from ktui.adapters.records.decoding.formats import has_binary_start, is_text
 from ktui.adapters.records.decoding.plain import decode_text
 
 _STRAY_BYTE: Final = re.compile("[\udc80-\udcff]")
@@ -16,6 +16,10 @@ _MAX_STRAY_SHARE: Final = 0.25
 def has_stray_bytes(data: bytes) -> bool:
     """Return whether data is text with a few invalid bytes. Numbers and UUIDs can look like that by chance."""
     if len(data) <= 8 or (len(data) == 16 and not data.startswith(b'{"')):
+        return False
+    if has_binary_start(
+        data
+    ):  # Dropping the invalid bytes, which is slow, would keep its control characters.
         return False
     valid = data.decode("utf-8", "ignore").encode()
     return 0 < len(data) - len(valid) <= _MAX_STRAY_SHARE * len(data) and is_text(valid)
