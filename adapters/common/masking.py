@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
+from itertools import repeat
 from json.encoder import encode_basestring, encode_basestring_ascii
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import (
     DuplicateFieldError,
+    ExactFloat,
     dump_exact_json,
     parse_json,
     parse_json_last_wins,
@@ -36,6 +38,9 @@ _ENVELOPE_KEYS: Final = {"schema", "payload"}
 _LOSSY_FORMS: Final = (TextForm.PROTOBUF, TextForm.KAFKA, TextForm.MSGPACK, TextForm.COMMAND)
 """The forms whose bytes may hold more than their text shows."""
 _CONTAINERS: Final = (dict, list)
+_MAX_CONTAINERS: Final = 300
+"""The number of objects and lists up to which JSON is certain not to be nested too deeply to display."""
+_Paths = Sequence[tuple[PathStep, ...]]
 _Header = tuple[str, bytes | None]
 HiddenValues = Callable[[], Sequence[str] | None]
 """Returns the casefolded values that masks hide in a record, or None if they cannot be told apart."""
@@ -99,58 +104,119 @@ class Masks:
         self, reading: DecodedText, topic: str, part: RecordPart, headers: Sequence[_Header] = ()
     ) -> DecodedText:
         """Return a decoded key or value with the matching rules applied, or unchanged if no rule matches."""
-        rules = self.rules_for(topic, part, headers)
-        if not rules or reading.form is TextForm.NULL:
-            return reading
-        branch_names = frozenset() if reading.reader is None else reading.reader.branch_names
-        first_names = branch_names and branch_names & {reading.type_name, reading.short_type}
-        paths = _paths_to_mask(tuple([rule.field for rule in rules]), branch_names, first_names)
-        if not paths or reading.note:
-            return _mask_whole(reading)
-        return _mask_underlying(_mask_fields(reading, paths), reading, paths)
+        return _apply_rules(self.rules_for(topic, part, headers), reading, [])
 
 
 NO_MASKS: Final = Masks()
 
 
-def values_hidden_by(masked: DecodedText, reading: DecodedText) -> list[str] | None:
-    """Return the casefolded strings and numbers that masking has removed, or None if the data is not decoded."""
-    if reading.note:
+class MaskedText(NamedTuple):
+    """The text of a key or value after masking."""
+
+    text: str
+    removed: Sequence[object] | None
+    """The values of the masked fields, or None if the whole text is masked."""
+
+
+def mask_texts(
+    rules: Sequence[MaskRule], like: DecodedText, texts: Sequence[str | bytes]
+) -> list[MaskedText | None]:
+    """Mask texts that are read like another one. None stands for an unusual text, which needs `Masks.apply`."""
+    from msgspec import Raw, json  # The console does not need it until records are decoded or exported.
+
+    paths = _paths_for(rules, like)
+    if not paths:
+        return [MaskedText(MASK, None)] * len(texts)
+    has_underlying = like.reader is not None and like.reader.read_underlying is not None
+    if not all(paths) or (has_underlying and _may_enter_logical_types(paths)):
+        return [None] * len(texts)
+    decode = json.Decoder(float_hook=ExactFloat).decode
+    encode = json.Encoder(enc_hook=lambda number: Raw(number.text)).encode
+
+    def mask(data: str | bytes) -> MaskedText | None:
+        text = data if isinstance(data, str) else data.decode()
+        if len(text) > _MAX_CONTAINERS and text.count("{") + text.count("[") > _MAX_CONTAINERS:
+            return None
+        if not isinstance(content := decode(text), _CONTAINERS):
+            return None
+        removed: list[object] = []
+        _mask_document(content, paths, removed)
+        masked = encode(content).decode()
+        if not removed and masked != text:
+            parse_json(text)  # The text may have a duplicate field, which no rule has seen.
+        return MaskedText(masked if removed else text, removed)
+
+    results: list[MaskedText | None] = []
+    for text in texts:
+        try:
+            results.append(mask(text))
+        except ValueError, RecursionError:
+            results.append(None)
+    return results
+
+
+def find_hidden_values(rules: Sequence[MaskRule], reading: DecodedText) -> MaskedText | None:
+    """Return the masked text with everything that it lacks, or None if the rules cannot locate that."""
+    removed: list[object] = []
+    masked = _apply_rules(rules, reading, removed)
+    if reading.note or (masked.text == MASK and all(rule.field for rule in rules)):
         return None
-    if not masked.is_masked:
-        return []
-    if masked.text == MASK and not reading.text.lstrip().startswith(("{", "[", '"')):
-        return [reading.text.casefold()] if reading.text else []
+    if masked.text != MASK:
+        return MaskedText(masked.text, removed)
+    if not reading.text.lstrip().startswith(("{", "[", '"')):
+        return MaskedText(MASK, [reading.text])
     try:
-        content = parse_json_last_wins(reading.text)
-        shown = MASK if masked.text == MASK else parse_json_last_wins(masked.text)
-        return [text.casefold() for text in _hidden_leaves(content, shown) if text]
+        return MaskedText(MASK, [parse_json_last_wins(reading.text)])
     except ValueError, RecursionError:
         return None
 
 
-def _hidden_leaves(content: object, shown: object) -> Iterator[str]:
-    if isinstance(content, dict):
-        for name, value in content.items():
-            field = shown.get(name) if isinstance(shown, dict) else shown
-            if field == MASK or isinstance(value, _CONTAINERS):
-                yield from _hidden_leaves(value, field)
-    elif isinstance(content, list):
-        for index, value in enumerate(content):
-            yield from _hidden_leaves(value, shown[index] if isinstance(shown, list) else shown)
-    elif shown == MASK and content is not None and not isinstance(content, bool):
-        yield content if isinstance(content, str) else dump_exact_json(content)
-        if isinstance(content, str):  # A header can hold JSON with escapes.
-            yield from {encode_basestring(content)[1:-1], encode_basestring_ascii(content)[1:-1]} - {content}
-            if _is_embedded_json(content):
+def quotable_texts(removed: Sequence[object]) -> list[str] | None:
+    """Return the casefolded strings and numbers in masked values, or None if they cannot be listed."""
+    texts: list[str] = []
+    try:
+        _add_leaves(removed, texts)
+    except ValueError, RecursionError:
+        return None
+    return texts
+
+
+def _add_leaves(values: Iterable[object], texts: list[str]) -> None:
+    for value in values:
+        if isinstance(value, str):
+            if value and value != MASK:
+                texts.append(value.casefold())
+            if len(escaped := encode_basestring_ascii(value)) > len(value) + 2:  # A header can hold JSON.
+                texts += {escaped[1:-1].casefold(), encode_basestring(value)[1:-1].casefold()}
+            if _is_embedded_json(value):
                 with suppress(ValueError):
-                    yield from _hidden_leaves(parse_json_last_wins(content), MASK)
+                    _add_leaves([parse_json_last_wins(value)], texts)
+        elif isinstance(value, _CONTAINERS):
+            _add_leaves(value.values() if isinstance(value, dict) else value, texts)
+        elif value is not None and not isinstance(value, bool):
+            texts.append(dump_exact_json(value).casefold())
+
+
+def _apply_rules(rules: Sequence[MaskRule], reading: DecodedText, removed: list[object]) -> DecodedText:
+    """Mask a reading. Like the functions that it calls, this adds the value of each masked field to `removed`."""
+    if not rules or reading.form is TextForm.NULL:
+        return reading
+    paths = _paths_for(rules, reading)
+    if not paths or reading.note:
+        return _mask_whole(reading)
+    return _mask_underlying(_mask_fields(reading, paths, removed), reading, paths, removed)
+
+
+def _paths_for(rules: Sequence[MaskRule], reading: DecodedText) -> _Paths:
+    branch_names = frozenset() if reading.reader is None else reading.reader.branch_names
+    first_names = branch_names and branch_names & {reading.type_name, reading.short_type}
+    return _paths_to_mask(tuple([rule.field for rule in rules]), branch_names, first_names)
 
 
 @lru_cache(maxsize=1024)
 def _paths_to_mask(
     fields: tuple[str | None, ...], branch_names: frozenset[str], first_names: frozenset[str]
-) -> Sequence[tuple[PathStep, ...]]:
+) -> _Paths:
     """Return the paths of the rules' fields, or nothing if a rule masks everything.
 
     A path has further meanings if some of its steps name union branches, as in Avro's JSON encoding.
@@ -174,16 +240,16 @@ def _skip_names(
     return variants
 
 
-def _mask_fields(reading: DecodedText, paths: Sequence[Sequence[PathStep]]) -> DecodedText:
+def _mask_fields(reading: DecodedText, paths: _Paths, removed: list[object]) -> DecodedText:
     """Mask the fields at these paths, or everything if the fields cannot be located."""
     try:
-        content, is_changed = _parse_content(reading.text)
+        content, has_duplicates = _parse_content(reading.text)
         if not (isinstance(content, _CONTAINERS) and all(paths)):
             return _mask_whole(reading)
         if reading.form is TextForm.MSGPACK and any(_lacks_names(content, path) for path in paths):
             return _mask_whole(reading)
-        for path in paths:
-            is_changed |= _mask_document(content, path)
+        _mask_document(content, paths, removed)
+        is_changed = has_duplicates or bool(removed)
         text = dump_exact_json(content) if is_changed else reading.text
     except ValueError, RecursionError:
         return _mask_whole(reading)
@@ -192,40 +258,47 @@ def _mask_fields(reading: DecodedText, paths: Sequence[Sequence[PathStep]]) -> D
 
 
 def _mask_underlying(
-    masked: DecodedText, reading: DecodedText, paths: Sequence[Sequence[PathStep]]
+    masked: DecodedText, reading: DecodedText, paths: _Paths, removed: list[object]
 ) -> DecodedText:
     """Also mask the JSON without logical types, so that neither form shows what the other hides."""
     if (read := reading.underlying) is None or masked.text == MASK:
         return masked
 
     def underlying() -> DecodedText:
-        return _mask_fields(replace(reading, text=read()), paths)
+        return _mask_fields(replace(reading, text=read()), paths, [])
 
-    # A path such as `..value` can name a part of a logical type, which is displayed as one number.
-    if not all(isinstance(step, str) for path in paths for step in path):
-        masked = _mask_like(masked, underlying())
-    return replace(masked, underlying=lambda: _mask_like(underlying(), masked).text)
+    if _may_enter_logical_types(paths):
+        masked = _mask_like(masked, underlying(), removed)
+    return replace(masked, underlying=lambda: _mask_like(underlying(), masked, []).text)
 
 
-def _mask_like(reading: DecodedText, other: DecodedText) -> DecodedText:
+def _may_enter_logical_types(paths: _Paths) -> bool:
+    """Return whether a path, such as `..value`, can name a part of a logical type that is displayed as one number."""
+    return not all(isinstance(step, str) for path in paths for step in path)
+
+
+def _mask_like(reading: DecodedText, other: DecodedText, removed: list[object]) -> DecodedText:
     """Hide what is hidden in another form of the same data."""
     if not other.is_masked:
         return reading
     try:
         text = dump_exact_json(
-            _copy_masks(parse_json_last_wins(reading.text), parse_json_last_wins(other.text))
+            _copy_masks(parse_json_last_wins(reading.text), parse_json_last_wins(other.text), removed)
         )
     except ValueError, RecursionError:
         return _mask_whole(reading)
     return replace(reading, text=text, is_masked=True, shows_bytes=False)
 
 
-def _copy_masks(content: object, other: object) -> object:
+def _copy_masks(content: object, other: object, removed: list[object]) -> object:
     if isinstance(content, dict) and isinstance(other, dict):
-        return {name: _copy_masks(value, other.get(name)) for name, value in content.items()}
+        return {name: _copy_masks(value, other.get(name), removed) for name, value in content.items()}
     if isinstance(content, list) and isinstance(other, list):
-        return list(map(_copy_masks, content, other, strict=False))
-    return MASK if content != other and MASK in str(other) else content
+        return list(map(_copy_masks, content, other, repeat(removed), strict=False))
+    if content == other or MASK not in str(other):
+        return content
+    removed.append(content)
+    return MASK
 
 
 def _mask_whole(reading: DecodedText) -> DecodedText:
@@ -276,63 +349,82 @@ def _lacks_names(content: Any, steps: Sequence[PathStep]) -> bool:
     return any(_lacks_names(content[key], steps[1:]) for key in _matching_keys(content, first))
 
 
-def _mask_document(content: Any, steps: Sequence[PathStep]) -> bool:
-    """Mask a path in a whole key or value. A path below `.payload` also holds if the envelope is switched off."""
-    is_changed = _mask_path(content, steps)
-    if len(steps) > 1 and str(steps[0]).casefold() == "payload" and "payload" not in content:
-        is_changed |= _mask_path(content, steps[1:])
-    return is_changed
+def _mask_document(content: Any, paths: _Paths, removed: list[object]) -> None:
+    """Mask paths in a whole key or value. A path below `.payload` also holds if the envelope is switched off."""
+    for steps in paths:
+        _mask_path(content, steps, removed)
+        if len(steps) > 1 and str(steps[0]).casefold() == "payload" and "payload" not in content:
+            _mask_path(content, steps[1:], removed)
 
 
-def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
-    """Mask every value that the path matches, in place, and return whether anything was masked."""
+def _mask_path(content: Any, steps: tuple[PathStep, ...], removed: list[object]) -> None:
+    """Mask every value that the path matches, in place."""
+    if not isinstance(content, _CONTAINERS):
+        return
     pair = content.keys() if isinstance(content, dict) and len(content) == 2 else None
     if pair == _UNDECODED_ANY_KEYS:
-        content["value"] = MASK
-        return True
-    is_changed = False
-    if pair == _ENVELOPE_KEYS:
-        if isinstance(content["payload"], dict | list):
-            is_changed = _mask_path(content["payload"], steps)
+        _mask_value(content, "value", removed)
+        return
+    if pair == _ENVELOPE_KEYS and isinstance(content, dict):
+        if isinstance(content["payload"], _CONTAINERS):
+            _mask_path(content["payload"], steps, removed)
         # The payload is not an object, so the field cannot be located.
         elif content["payload"] is not None:
-            content["payload"] = MASK
-            is_changed = True
-    first, *rest = steps
+            _mask_value(content, "payload", removed)
+    first = steps[0]
     if isinstance(first, RecursiveStep):
         for key in _matching_keys(content, WildcardStep.ELEMENT):
-            if _is_embedded_json(content[key]) and _normalize_cached(first.name) in _normalize_name(
-                content[key]
-            ):
-                content[key] = MASK
-                is_changed = True
-            is_changed |= _mask_path(content[key], steps)
+            value = content[key]
+            if _is_embedded_json(value) and _normalize_cached(first.name) in _normalize_name(value):
+                _mask_value(content, key, removed)
+            _mask_path(value, steps, removed)
         first = first.name
-    if isinstance(content, list) and isinstance(first, str) and not first.isdecimal():
+    if isinstance(content, dict):
+        if not isinstance(first, str) and len(steps) > 1:
+            # The rule expects a list, but some producers write a single object instead.
+            _mask_path(content, steps[1:], removed)
+        for key, rest, is_bystander in _fields_to_mask(tuple(content), steps):
+            _mask_field(content, key, rest, removed, is_bystander=is_bystander)
+    elif isinstance(first, str) and not first.isdecimal():
         # If the rule names a field but the value is a list, apply it to each element.
         for element in content:
-            is_changed |= _mask_path(element, (first, *rest))
-        return is_changed
-    if isinstance(content, dict) and not isinstance(first, str) and rest:
-        # The rule expects a list, but some producers write a single object instead.
-        is_changed |= _mask_path(content, rest)
-    for key in _matching_keys(content, first):
-        # A wildcard over an object also visits the fields that the rule is not about.
-        is_bystander = isinstance(content, dict) and not isinstance(first, str)
-        is_changed |= _mask_field(content, key, rest, is_bystander=is_bystander)
-    for key in content if isinstance(content, dict) else ():
+            _mask_path(element, (first, *steps[1:]), removed)
+    else:
+        for index in range(len(content)):
+            _mask_field(content, index, steps[1:], removed)
+
+
+@lru_cache(maxsize=256)
+def _fields_to_mask(
+    names: tuple[str, ...], steps: tuple[PathStep, ...]
+) -> list[tuple[str, tuple[PathStep, ...], bool]]:
+    """Return the fields of an object that a path enters, each with the rest of the path and whether it is a bystander.
+
+    The objects of a topic repeat their names.
+    """
+    first = steps[0].name if isinstance(steps[0], RecursiveStep) else steps[0]
+    # A wildcard over an object also visits the fields that the rule is not about.
+    is_bystander = not isinstance(first, str)
+    fields = [(key, steps[1:], is_bystander) for key in _matching_keys(dict.fromkeys(names), first)]
+    for key in names:
         if "." in key or "[" in key:  # Loggers and Connect's Flatten write a whole path as one name.
-            for remaining in _remaining_paths(key, tuple(steps)):
-                is_changed |= _mask_field(content, key, remaining)
-    return is_changed
+            fields += [(key, rest, False) for rest in _remaining_paths(key, steps)]
+    return fields
 
 
-def _mask_field(content: Any, key: Any, rest: Sequence[PathStep], *, is_bystander: bool = False) -> bool:
-    """Mask the rest of a path inside a field, or else the whole field, and return whether anything was masked."""
+def _mask_field(
+    content: Any, key: Any, rest: tuple[PathStep, ...], removed: list[object], *, is_bystander: bool = False
+) -> None:
+    """Mask the rest of a path inside a field, or else the whole field."""
     if rest and (_can_enter(content[key], rest[0]) or (is_bystander and not _is_embedded_json(content[key]))):
-        return _mask_path(content[key], rest)
+        _mask_path(content[key], rest, removed)
+    else:
+        _mask_value(content, key, removed)
+
+
+def _mask_value(content: Any, key: Any, removed: list[object]) -> None:
+    removed.append(content[key])
     content[key] = MASK
-    return True
 
 
 @lru_cache(maxsize=4096)

@@ -13,6 +13,7 @@ from functools import cache, lru_cache
 from time import time as time_now
 from typing import Final
 
+from ktui.adapters.common.columns import map_distinct
 from ktui.adapters.parsing.durations import (
     NotADurationError,
     collapse_whitespace,
@@ -94,6 +95,17 @@ def future_time_warning(at_ms: int) -> str:
 def iso_utc(at_ms: int) -> str:
     """Format a timestamp as `2026-11-23T13:00:00.000Z`. Raises OverflowError beyond the year 9999."""
     return _iso_second(at_ms // 1000) + _iso_fraction(at_ms % 1000)
+
+
+def iso_columns(times: Sequence[int]) -> tuple[list[str], list[str]]:
+    """Return the two halves of each `iso_utc`, without a Python call for each timestamp."""
+    fractions = _iso_fractions()
+    return map_distinct(_iso_second, [at // 1000 for at in times]), [fractions[at % 1000] for at in times]
+
+
+@cache
+def _iso_fractions() -> list[str]:
+    return list(map(_iso_fraction, range(1000)))
 
 
 @lru_cache(maxsize=256)

@@ -22,7 +22,7 @@ from ktui.adapters.records.encoding.digests import create_digest
 from ktui.adapters.records.encoding.encoder import bytes_to_json
 from ktui.adapters.records.lazy_records import BatchOrigin
 from ktui.adapters.records.record import Headers, Record
-from ktui.tui.exports.record_lines import Lines, shown_headers
+from ktui.tui.exports.record_lines import Lines
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
@@ -38,11 +38,12 @@ def json_lines(records: Sequence[Record], decoder: Decoder | None = None) -> Ite
     """
     for batch in decode_batches(records, decoder):
         rows = batch.records
-        headers = shown_headers(batch.records, decoder)
+        headers = batch.headers(decoder)
         columns = [
             map_distinct(_start_of_line, rows.origins),
             list(map(repr, rows.raws.offsets)),
-            map_distinct(lambda at: f', "timestamp": {at if at >= 0 else "null"}', rows.raws.timestamps),
+            ', "timestamp": ',
+            [str(at) if at >= 0 else "null" for at in rows.raws.timestamps],
             map_distinct(lambda origin: f', "timestamp_type": "{origin.kind}", "key": ', rows.origins),
             batch.column(RecordPart.KEY, _stored_cells),
             ', "value": ',

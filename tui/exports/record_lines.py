@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from ktui.adapters.records.lazy_records import MixedRecords, in_batches
-from ktui.adapters.records.record import Headers, Record
+from ktui.adapters.records.lazy_records import in_batches
+from ktui.adapters.records.record import Record
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
@@ -32,8 +32,3 @@ async def format_records(
             await decoder.prepare_or_raise(batch)
         for lines in format_lines(batch):
             yield lines
-
-
-def shown_headers(records: MixedRecords, decoder: Decoder | None) -> Sequence[Headers]:
-    """Return the headers of each record, with masks applied."""
-    return records.raws.headers if decoder is None else decoder.masked_header_column(records)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import importlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
@@ -26,7 +26,7 @@ from ktui.adapters.common.decoded_text import (
     TextForm,
 )
 from ktui.adapters.common.formats import format_limit
-from ktui.adapters.common.masking import MASK, NO_MASKS, Masks, values_hidden_by
+from ktui.adapters.common.masking import MASK, NO_MASKS, Masks, find_hidden_values, quotable_texts
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, schema_id
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
@@ -56,6 +56,8 @@ _MODULES: Final = {
 }
 _MAX_CACHED_SAMPLES: Final = 1_000
 _MISSING_EXTRA: Final = "needs the registry extra"
+MaskedFields = Sequence[object] | None
+"""What masks have removed from a record's value, if that is known already."""
 
 
 class Decoder:
@@ -312,7 +314,7 @@ class Decoder:
         return not may_have_internal_records(topic) and not self.is_masked(topic, RecordPart.VALUE, headers)
 
     def routes(self, records: MixedRecords, part: RecordPart) -> Iterator[tuple[Route, Sequence[int]]]:
-        """Split a batch by how its keys or values must be read, and yield the indexes of each group."""
+        """Split a batch by how its keys or values are read before masks apply, and yield the indexes of each group."""
         names = self.masks.source_headers if self.masks.rules else frozenset()
         if self.registry is not None:
             names |= {ID_HEADERS[part]}
@@ -322,7 +324,7 @@ class Decoder:
             plan = ReadPlan(
                 part,
                 form,
-                is_custom=bool(is_custom or records.cuts or self.is_masked(topic, part, headers)),
+                is_custom=bool(is_custom or records.cuts),
                 names_schema=self._reference(b"", topic, part, headers) is not None,
                 knows_ids=self.registry is not None and self.registry.knows_ids,
                 sample=self.samples.get((topic, part), NO_SAMPLE),
@@ -351,18 +353,20 @@ class Decoder:
         """Return whether a mask applies, in which case the raw bytes must not be shown."""
         return bool(self.masks.rules_for(topic, part, headers))
 
-    def masked_headers(self, record: Record) -> RecordHeaders:
+    def masked_headers(self, record: Record, masked_fields: MaskedFields = None) -> RecordHeaders:
         """Return the headers of a record with masks applied, for display, copying or export."""
         if not (record.headers and self.masks.rules):
             return record.headers
         return self.masks.mask_headers(
             record.topic,
             record.headers,
-            partial(self._hidden_values, record),
+            partial(self._hidden_values, record, masked_fields),
             is_tombstone=record.value is None,
         )
 
-    def masked_header_column(self, records: MixedRecords) -> Sequence[RecordHeaders]:
+    def masked_header_column(
+        self, records: MixedRecords, masked_fields: Iterable[MaskedFields]
+    ) -> Sequence[RecordHeaders]:
         """Return the `masked_headers` of each record. Without masks, this is the stored column itself."""
         stored = records.raws.headers
         if not (self.masks.rules and any(stored)):
@@ -371,25 +375,26 @@ class Decoder:
         is_masked = any(
             self.is_masked(topic, part, headers) for topic, headers, _ in groups for part in RecordPart
         )
-        return list(map(self.masked_headers, records)) if is_masked else stored
+        return list(map(self.masked_headers, records, masked_fields, strict=False)) if is_masked else stored
 
-    def _hidden_values(self, record: Record) -> list[str] | None:
+    def _hidden_values(self, record: Record, masked_fields: MaskedFields) -> list[str] | None:
         """Return what masks hide in the key and value, or None if they cannot locate it."""
-        hidden: list[str] = []
-        for part, data in ((RecordPart.KEY, record.key), (RecordPart.VALUE, record.value)):
+        removed = list(masked_fields or ())
+        copies = []
+        value = record.value if masked_fields is None else None
+        for part, data in ((RecordPart.KEY, record.key), (RecordPart.VALUE, value)):
             if not data or not (rules := self.masks.rules_for(record.topic, part, record.headers)):
                 continue
             if len(data) > self.max_bytes or (record.cut and part is RecordPart.VALUE):
                 return None
-            reading = self._interpret(data, record.topic, part, record.headers)
-            masked = self.masks.apply(reading, record.topic, part, record.headers)
-            values = values_hidden_by(masked, reading)
-            if values is None or (masked.text == MASK and all(rule.field for rule in rules)):
+            masked = find_hidden_values(rules, self._interpret(data, record.topic, part, record.headers))
+            if masked is None:
                 return None
-            hidden += values
+            removed += masked.removed or ()
             if masked.text == MASK:  # A header can hold the same bytes, such as those of a binary key.
-                hidden.append(data.decode(errors="replace").casefold())
-        return hidden
+                copies.append(data.decode(errors="replace").casefold())
+        texts = quotable_texts(removed)
+        return None if texts is None else texts + copies
 
     def has_schema(
         self, data: bytes, part: RecordPart = RecordPart.VALUE, headers: Headers = (), topic: str = ""

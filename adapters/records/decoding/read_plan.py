@@ -37,7 +37,7 @@ class ReadPlan(NamedTuple):
     part: RecordPart
     form: DataFormat
     is_custom: bool
-    """Whether a mask, a decoder command, a stated format or an internal format applies."""
+    """Whether a decoder command, a stated format or an internal format applies."""
     names_schema: bool
     """Whether a schema file or a header gives all of them one schema."""
     knows_ids: bool

@@ -89,7 +89,7 @@ class FieldReader:
             case "topic":
                 return FieldColumn(CellKind.TEXT, records.topics())
             case "header":
-                return self._header_column(field.header, records)
+                return self._header_column(field.header, batch)
             case "partition":
                 return FieldColumn(
                     CellKind.LITERAL, map_distinct(lambda origin: str(origin.partition), records.origins)
@@ -152,8 +152,8 @@ class FieldReader:
             cells = [StoredKey(cell, data) if isinstance(cell, str) else cell for cell, data in pairs]
         return FieldColumn(kind, cells)
 
-    def _header_column(self, wanted: str, records: MixedRecords) -> FieldColumn:
-        shown = self._decoder.masked_header_column(records)
+    def _header_column(self, wanted: str, batch: DecodedBatch) -> FieldColumn:
+        shown = batch.headers(self._decoder)
         found = [[value for name, value in headers if name == wanted] for headers in shown]
         if set(map(len, found)) == {1} and not self._decoder.formats.detects_headers:
             return _bytes_column([value for (value,) in found], "null")

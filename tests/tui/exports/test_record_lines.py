@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
+from unittest.mock import Mock
 
 import pytest
 
@@ -10,6 +11,7 @@ from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dlq.masks import DeadLetterMasks
+from ktui.adapters.records.decoding import batch_reader
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.lazy_records import in_batches
@@ -21,6 +23,7 @@ from ktui.tui.exports.record_lines import format_records
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.mixed_records import mixed_records, register_mixed_schemas
+from tests.support.odd_json import odd_records
 from tests.tui.scripted_tail import record
 
 FIELDS = parse_fields("key,value,size,time,header.trace,.status,.amount,.day")
@@ -87,3 +90,35 @@ def test_batches_of_large_records_end_after_a_mebibyte():
     sizes = (2 << 20, 400_000, 400_000, 400_000, 1)
     batches = in_batches([record(n, value=bytes(size)) for n, size in enumerate(sizes)])
     assert [batch.raws.offsets for batch in batches] == [[0], [1, 2], [3, 4]]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("formats", [TEXT_FORMATS, AUTO_FORMATS])
+@pytest.mark.parametrize("name", ["text", "json", "fields"])
+@pytest.mark.parametrize(
+    "rules",
+    [
+        [MaskRule("t", ".card")],
+        [MaskRule("t", "..card"), MaskRule("t", None, RecordPart.KEY)],
+        [MaskRule("t", ".user.*"), MaskRule("*", ".status"), MaskRule("*", ".card", RecordPart.KEY)],
+        [MaskRule("*", None)],
+    ],
+)
+async def test_masks_for_a_whole_batch_hide_what_those_for_each_record_hide(
+    stub, name, formats, rules, monkeypatch
+):
+    decoder = Decoder(SchemaRegistry(stub.url), DeadLetterMasks(rules), formats=formats)
+    records = odd_records(len(name), 150) + mixed_records(40)
+    together = await printed(records, name, decoder)
+    monkeypatch.setattr(batch_reader, "mask_texts", lambda rules, like, texts: [None] * len(texts))
+    assert together == await printed(records, name, decoder)
+
+
+@pytest.mark.parametrize("value", [b'{"card":%d}', b'{"id": %d}'])
+async def test_ordinary_masked_records_are_not_decoded_one_by_one(value, monkeypatch):
+    decoder = Decoder(masks=DeadLetterMasks([MaskRule("*", ".card")]))
+    monkeypatch.setattr(decoder, "decode", decode := Mock(wraps=decoder.decode))
+    records = [record(n, value=value % (1_000 + n), headers=(("copy", b"1007"),)) for n in range(50)]
+    lines = await printed(records, "text", decoder)
+    assert decode.call_count <= 2
+    assert lines.count("copy=***") == (b"card" in value)

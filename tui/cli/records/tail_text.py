@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from functools import partial
 from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
@@ -14,7 +15,7 @@ from ktui.adapters.common.data_formats import (
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.common.schema_ids import has_schema_prefix
-from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.parsing.timestamps import iso_columns, iso_utc
 from ktui.adapters.records.decoding.batch_reader import DecodedBatch, ReadingGroup, decode_batches
 from ktui.adapters.records.decoding.formats import foreign_framing, is_text
 from ktui.adapters.records.decoding.stray_bytes import texts_or_hex
@@ -23,7 +24,7 @@ from ktui.adapters.records.matching.advice import describe_data, detect
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_spec import AUTO_PARTITIONER
-from ktui.tui.exports.record_lines import Lines, shown_headers
+from ktui.tui.exports.record_lines import Lines
 from ktui.tui.lists.search_messages import SINCE_WIDTH, describe_search_scope, format_time_delta
 from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe, safe_all
@@ -64,14 +65,14 @@ def text_lines(
         raws = batch.records.raws
         count = len(batch.records)
         start = [
-            map_distinct(_format_timestamp, raws.timestamps),
+            *_time_columns(raws.timestamps),
             between.cells_for(batch.records) if between else "",
             map_distinct(lambda origin: f"  p{origin.partition}  ", batch.records.origins),
             list(map(repr, raws.offsets)),
             "  ",
             _format_part(batch, RecordPart.KEY, limit, decoder),
         ]
-        headers = _format_headers(batch.records, limit, decoder)
+        headers = _format_headers(batch, limit, decoder)
         values = _format_part(batch, RecordPart.VALUE, limit, decoder)
         if width is None:
             yield Lines(join_rows([*start, headers or "", "  ", values, "\n"], count), count)
@@ -123,6 +124,14 @@ def _describe_partitions_read(view: TailSnapshot) -> str:
         basis = f" inferred from {evidence.keys:,} sampled keys" * is_inferred
         return f"{text}: {view.only_partition} ({evidence.partitioner}{basis})"
     return f"{text} ({evidence.why_all})" if evidence.why_all else text
+
+
+def _time_columns(times: Sequence[int]) -> Sequence[Sequence[str]]:
+    """Format timestamps. In a burst, many are equal."""
+    if abs(times[-1] - times[0]) > len(times) // 4 and min(times) >= 0:
+        with suppress(OverflowError):
+            return iso_columns(times)
+    return [map_distinct(_format_timestamp, times)]
 
 
 def _format_timestamp(timestamp_ms: int) -> str:
@@ -216,9 +225,9 @@ def _truncate_utf8(data: bytes, limit: int) -> bytes:
     return data[:end]
 
 
-def _format_headers(records: MixedRecords, limit: int | None, decoder: Decoder | None) -> list[str]:
+def _format_headers(batch: DecodedBatch, limit: int | None, decoder: Decoder | None) -> list[str]:
     """Format the headers of each record after two spaces, or return nothing if no record has any."""
-    if not any(headers := shown_headers(records, decoder)):
+    if not any(headers := batch.headers(decoder)):
         return []
     names, values = zip(*chain.from_iterable(headers), strict=True)
     texts = _format_bytes(values, limit)
