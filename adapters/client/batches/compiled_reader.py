@@ -24,6 +24,7 @@ from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefi
 
 RECORDS_PER_CHUNK: Final = 2_000
 """The number of records decoded in one call, which is less than a millisecond of work."""
+_MAX_SMALL_BATCHES_BYTES: Final = 2 << 20
 _CRC_AT: Final = 17
 _ATTRIBUTES_AT: Final = 21
 _LEGACY_KEY_AT: Final = 18
@@ -140,12 +141,15 @@ def is_intact(data: bytes, batch: RecordBatch) -> bool:
 
 
 def iter_record_chunks(
-    data: bytes, batch: RecordBatch, body: bytes | None = None
+    data: bytes, batch: RecordBatch, body: bytes | None = None, following: Sequence[RecordBatch] = ()
 ) -> Iterator[list[RawRecord]]:
     """Yield the records of a batch in order, a few thousand at a time.
 
     `body` is the result of `decompress_records`, if the caller already has it. Header names that are not UTF-8 contain
     lone surrogates. Raises ProtocolError or NotSupportedError, also during iteration.
+
+    The records of the `following` batches, which are small and of magic 2, continue the same chunks. After an error,
+    the caller must read such batches one by one.
     """
     view: Any = memoryview(data)[batch.start : batch.end]
     compressed = _legacy_payload(data, batch) if batch.magic < 2 and batch.codec else None
@@ -158,15 +162,35 @@ def iter_record_chunks(
     try:
         reader = LegacyRecordBatch(view, batch.magic) if batch.magic < 2 else DefaultRecordBatch(view)
         # The compiled reader starts over if it is advanced after its end; `chain` prevents that.
-        records = _read_legacy_lz4(compressed) if compressed is not None and is_legacy_lz4 else chain(reader)
+        records: Iterator[RawRecord] = chain(
+            _read_legacy_lz4(compressed) if compressed is not None and is_legacy_lz4 else reader,
+            *_open_small_batches(data, following),
+        )
         while chunk := list(islice(records, RECORDS_PER_CHUNK)):
             yield chunk
             done += len(chunk)
-    except UnicodeDecodeError:
+    except UnicodeDecodeError as error:
+        if following:
+            raise ProtocolError("a header name is not UTF-8") from error
         # The compiled reader fails on header names that are not UTF-8, so the Python reader takes over.
         yield from _chunked(islice(read_plain_records(bytes(view), batch), done, None))
     except _READER_ERRORS as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} cannot be read: {error}") from error
+
+
+def _open_small_batches(data: bytes, batches: Sequence[RecordBatch]) -> list[Iterator[RawRecord]]:
+    """Return a reader for each magic 2 batch. Raises ProtocolError if they are not small once decompressed."""
+    whole: Any = memoryview(data)
+    readers = []
+    room = _MAX_SMALL_BATCHES_BYTES
+    for batch in batches:
+        view = whole[batch.start : batch.end]
+        if batch.attributes & _CODEC_MASK:
+            view = _uncompressed_header(view) + _decompress_batch(batch, view[HEADER_BYTES:])
+            if (room := room - len(view)) < 0:
+                raise ProtocolError("the batches are too large to read together")
+        readers.append(DefaultRecordBatch(view))
+    return readers
 
 
 def first_keys(data: bytes, batch: RecordBatch, body: bytes | None, count: int) -> list[bytes | None]:

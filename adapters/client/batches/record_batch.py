@@ -24,6 +24,8 @@ _CODEC_MASK: Final = 0x07
 _LOG_APPEND_TIME: Final = 0x08
 _TRANSACTIONAL: Final = 0x10
 _CONTROL: Final = 0x20
+TIME_OR_CONTROL: Final = _LOG_APPEND_TIME | _CONTROL
+"""The attributes that change what the records of a batch mean."""
 NOT_PLAIN: Final = _CODEC_MASK | _TRANSACTIONAL | _CONTROL
 """The attribute bits that mark a batch as compressed, transactional or a control batch."""
 LEGACY: Final = -1

@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import compress
+from math import inf
 from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
@@ -18,7 +19,13 @@ from ktui.adapters.client.batches.compiled_reader import (
     is_intact,
     iter_record_chunks,
 )
-from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
+from ktui.adapters.client.batches.record_batch import (
+    HEADER_BYTES,
+    LEGACY,
+    NOT_PLAIN,
+    TIME_OR_CONTROL,
+    RecordBatch,
+)
 from ktui.adapters.common.errors import AdapterError, ProtocolError
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.format_sample import FormatSampler
@@ -35,6 +42,8 @@ _LARGE_RECORD_BYTES: Final = 2_000
 _STEP_RECORDS: Final = 500
 _STEP_BYTES: Final = 1 << 18
 """The sizes up to which small batches share a step."""
+_RUN_BYTES: Final = 1 << 16
+"""The stored size up to which batches are parsed together. Decompressed, they may fill a step."""
 
 
 class ScanFilter(Protocol):
@@ -95,7 +104,7 @@ class ScanJob:
             start = self.batches[0].start
             self.data = bytes(memoryview(self.data)[start : self.batches[-1].end])
             self.batches = [
-                each._replace(start=each.start - start, end=each.end - start) for each in self.batches
+                RecordBatch(each.start - start, each.end - start, *each[2:]) for each in self.batches
             ]
             self._searches.clear()
 
@@ -103,6 +112,30 @@ class ScanJob:
         """Return whether a batch lies entirely within the offset range and has a known record count."""
         inside = batch.base_offset >= self.first and (self.stop is None or batch.last_offset < self.stop)
         return inside and batch.records != LEGACY
+
+    def scanned_with(self, index: int, wanted: Filter) -> Sequence[RecordBatch]:
+        """Return the small batches after this one that can share its step. Many producers send one record per batch.
+
+        A search and the first samples of a topic examine each batch.
+        """
+        first = self.batches[index]
+        is_sampled = wanted.exact_key is not None or (self.sampler is not None and self.sampler.is_starting)
+        if is_sampled or wanted.needle_sets or first.is_control or not self.is_whole(first):
+            return ()
+        stop = inf if self.stop is None else self.stop
+        end = first.start + _RUN_BYTES
+        count = first.records
+        following = []
+        for at in range(index + 1, len(self.batches)):
+            batch = self.batches[at]
+            count += batch.records
+            is_alike = (
+                batch.magic == first.magic and not (batch.attributes ^ first.attributes) & TIME_OR_CONTROL
+            )
+            if not is_alike or count > _STEP_RECORDS or batch.end > end or batch.last_offset >= stop:
+                break
+            following.append(batch)
+        return following
 
     def can_skip(self, wanted: Filter) -> bool:
         """Return whether a single byte search over all batches proves that no record matches."""
@@ -133,11 +166,16 @@ def scan(job: ScanJob, scan_filter: ScanFilter) -> Iterator[ScanStep]:
         yield from _skip_job(job, scan_filter)
         return
     parsed = _ParsedRecords(job, scan_filter)
-    for index, batch in enumerate(job.batches):
+    index = 0
+    alone_until = len(job.batches) if corrupt or job.aborted is not None else 0
+    while index < len(job.batches):
         if not parsed.raws and not job.has_room():
             job.batches = job.batches[index:]
             job.is_paused = True
             return
+        batch = job.batches[index]
+        following = () if index < alone_until else job.scanned_with(index, scan_filter.filter)
+        index += 1 + len(following)
         try:
             if corrupt and batch in corrupt:
                 raise ProtocolError(f"the batch at offset {batch.base_offset} is corrupt (checksum mismatch)")
@@ -146,8 +184,12 @@ def scan(job: ScanJob, scan_filter: ScanFilter) -> Iterator[ScanStep]:
                 continue
             if job.stop is not None and batch.base_offset >= job.stop and batch.records != LEGACY:
                 break
-            yield from _scan_batch(job, batch, scan_filter, parsed)
+            yield from _scan_batches(job, batch, following, scan_filter, parsed)
         except AdapterError as error:
+            if following:  # Nothing of the run has been passed on, so find the batch that is at fault.
+                alone_until = index
+                index -= 1 + len(following)
+                continue
             yield from parsed.flush()
             yield _error_step(job, error)
     yield from parsed.flush()
@@ -194,28 +236,31 @@ def _error_step(job: ScanJob, error: AdapterError) -> ScanStep:
     return ScanStep(0, damage=f"partition {job.partition}: {error}")
 
 
-def _scan_batch(
-    job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter, parsed: _ParsedRecords
+def _scan_batches(
+    job: ScanJob,
+    batch: RecordBatch,
+    following: Sequence[RecordBatch],
+    scan_filter: ScanFilter,
+    parsed: _ParsedRecords,
 ) -> Iterator[ScanStep]:
-    """Yield the scan steps of one batch, skipping it if its timestamps or a byte search rule out a match."""
+    """Yield the steps of a batch and those scanned with it, unless timestamps or a byte search rule out a match."""
     record_filter = scan_filter.filter
     is_whole = job.is_whole(batch)
     body = None
     sample_count = scan_filter.claim_samples(batch.records) if is_whole else 0
-    if is_whole and not sample_count and _is_outside_time_range(batch, record_filter):
-        yield ScanStep(batch.records)
-        return
-    if batch.magic > 1 and batch.codec and (sample_count or (is_whole and record_filter.needle_sets)):
+    is_in_time = not (is_whole and record_filter.has_time_range) or not all(
+        _is_outside_time_range(each, record_filter) for each in (batch, *following)
+    )
+    if (
+        batch.magic > 1
+        and batch.codec
+        and (sample_count or (is_whole and is_in_time and record_filter.needle_sets))
+    ):
         body = decompress_records(job.data, batch)
     for key in first_keys(job.data, batch, body, sample_count) if sample_count else ():
         scan_filter.observe(job.partition, key)
-    if is_whole and (
-        _is_outside_time_range(batch, record_filter) or not _may_match(job, batch, record_filter, body)
-    ):
-        yield ScanStep(batch.records)
-        return
-    if is_whole and job.counts_only:
-        yield ScanStep(batch.records)
+    if is_whole and (not is_in_time or not _may_match(job, batch, record_filter, body) or job.counts_only):
+        yield ScanStep(batch.records + sum([each.records for each in following]))
         return
     if body is None and batch.magic > 1 and batch.codec:
         body = decompress_records(job.data, batch)
@@ -224,14 +269,14 @@ def _scan_batch(
         parsed.kind = kind
     # A byte search learns from each batch that is tested, and the size of a compressed legacy message is unknown.
     is_alone = bool(record_filter.needle_sets) or (batch.magic < 2 and batch.codec > 0)
-    for chunk in iter_record_chunks(job.data, batch, body):
+    for chunk in iter_record_chunks(job.data, batch, body, following):
         if job.sampler is not None:
             job.sampler.observe(chunk)
         parsed.raws += chunk if is_whole else [raw for raw in chunk if _is_in_offset_range(job, raw)]
         if is_alone or len(parsed.raws) >= _STEP_RECORDS:
             yield from parsed.flush()
     parsed.size += _batch_size(batch, body) if parsed.raws else 0
-    if parsed.size >= _STEP_BYTES:
+    if parsed.size >= _STEP_BYTES or following:
         yield from parsed.flush()
 
 

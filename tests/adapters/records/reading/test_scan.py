@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading.scan import ScanJob, scan
@@ -172,3 +173,44 @@ def test_negated_field_operators_match_neither_tombstones_nor_non_json_values() 
         2,
         4,
     ]
+
+
+def single_record_batches(count: int) -> list[bytes]:
+    return [batch([SampleRecord(n, 1_000 + n, b"k", b"v", [])]) for n in range(count)]
+
+
+def test_batches_of_one_record_share_a_step_within_the_offset_range() -> None:
+    work = job(b"".join(single_record_batches(40)), first=3, stop=30)
+    assert len(work.scanned_with(3, MATCH_ALL)) == 26
+    (step,) = scan(work, Wanted())
+    assert (step.seen, [record.offset for record in step.matched]) == (27, list(range(3, 30)))
+
+
+def test_unreadable_batch_among_small_ones_loses_only_its_own_records() -> None:
+    batches = single_record_batches(9)
+    batches[4] = batches[4][:HEADER_BYTES] + b"\x7e" + batches[4][HEADER_BYTES + 1 :]  # The record's length.
+    work = job(b"".join(batches))
+    work.is_verified = True
+    seen, found, damage = scanned(work, Wanted())
+    assert (seen, [record.offset for record in found]) == (8, [0, 1, 2, 3, 5, 6, 7, 8])
+    assert len(damage) == 1
+    assert "offset 4 " in damage[0]
+
+
+def test_header_name_that_is_not_utf8_is_read_among_small_batches() -> None:
+    batches = single_record_batches(3)
+    batches[1] = batch([SampleRecord(1, 9, b"k", b"v", [("name", b"x")])]).replace(b"name", b"n\xffme")
+    work = job(b"".join(batches))
+    work.is_verified = True
+    _, found, damage = scanned(work, Wanted())
+    assert ([record.headers for record in found], damage) == ([(), (("n\udcffme", b"x"),), ()], [])
+
+
+@pytest.mark.slow
+def test_small_compressed_batches_share_a_step_only_while_they_stay_small() -> None:
+    def steps(size: int) -> list[int]:
+        batches = (batch([SampleRecord(n, 9, b"k", bytes(size), [])], codec=4 * (n > 0)) for n in range(8))
+        return [len(step.matched) for step in scan(job(b"".join(batches)), Wanted())]
+
+    assert steps(100) == [8]
+    assert steps(1 << 20) == [1] * 8
