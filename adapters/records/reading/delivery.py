@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from math import inf
 from typing import Final
 
 from ktui.adapters.common.steps import StepTimer
@@ -17,6 +18,8 @@ _CHUNK_RECORDS: Final = 1_000
 """The maximum number of records per delivery."""
 _SILENCE_CHECK_INTERVAL_S: Final = 0.05
 """The interval between checks for silent partitions while records are waiting."""
+_MAX_LATENESS_S: Final = 0.5
+"""A longer time between two such checks means that ktui itself was suspended, starved or blocked by its receiver."""
 _YIELD_S: Final = 0.001
 """The pause that lets the UI thread run, as in the readers."""
 
@@ -28,9 +31,14 @@ async def deliver_records(run: TailContext, topics: Sequence[TailContext] = ()) 
     """
     pace = StepTimer()
     parts = topics or (run,)
+    loop = asyncio.get_running_loop()
+    checked_at = inf
     while True:
         run.found.clear()
+        if (late_s := loop.time() - checked_at) > _MAX_LATENESS_S:
+            _excuse_silence(parts, late_s)
         buffering = [(part, part.order.has_full) for part in parts if len(part.order)]
+        checked_at = loop.time() if buffering else inf
         is_starting = any(not part.cursors and part.stopped is None for part in topics)
         orders = [(part.order, _awaited_partitions(part, is_in_the_way=bool(buffering))) for part in parts]
         records = None if is_starting else merge_ready_records(orders)
@@ -47,6 +55,15 @@ async def deliver_records(run: TailContext, topics: Sequence[TailContext] = ()) 
         if pace.is_over():
             await asyncio.sleep(_YIELD_S if run.spec.follows else 0)
             pace.restart()
+
+
+def _excuse_silence(parts: Sequence[TailContext], late_s: float) -> None:
+    """Do not count a period in which ktui was not listening as silence. A response may be waiting in its socket."""
+    now = asyncio.get_running_loop().time()
+    for part in parts:
+        for cursor in part.cursors.values():
+            if cursor.silent_since is not None:
+                cursor.silent_since = min(now, cursor.silent_since + late_s)
 
 
 def _awaited_partitions(context: TailContext, *, is_in_the_way: bool) -> list[int]:

@@ -43,6 +43,9 @@ from ktui.adapters.records.tail_spec import TailSpec
 log = logging.getLogger(__name__)
 
 PUBLISH_INTERVAL_S: Final = 0.05
+_PARTITIONS_PER_INTERVAL: Final = 50
+"""A snapshot describes every partition, so a tail of more partitions than this publishes less often."""
+_MAX_PUBLISH_INTERVAL_S: Final = 0.5
 _METADATA_INTERVAL_S: Final = 5.0
 """The interval between metadata refreshes while all partitions are healthy."""
 _METADATA_RETRY_S: Final = 0.25
@@ -447,7 +450,8 @@ class TailEngine:
             if self.state.is_dirty or has_throughput:
                 self.update_state()
                 self._publish_snapshot()
-            await asyncio.sleep(PUBLISH_INTERVAL_S)
+            intervals = len(self.state.cursors) / _PARTITIONS_PER_INTERVAL
+            await asyncio.sleep(min(_MAX_PUBLISH_INTERVAL_S, PUBLISH_INTERVAL_S * max(1, intervals)))
 
     def _publish_snapshot(self) -> None:
         """Take a snapshot of the tail and pass it to the listener."""

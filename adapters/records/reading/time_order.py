@@ -18,16 +18,25 @@ from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRe
 from ktui.adapters.records.record_columns import RecordColumns, RecordsSize
 
 _SEGMENT_RECORDS: Final = 500
-"""The length from which a segment takes no more records. One segment per partition is merged in each step, so that
-the UI thread is not kept waiting.
-"""
+"""The length from which a segment takes no more records."""
 _SEGMENT_BYTES: Final = 1 << 18
+_STEP_RECORDS: Final = 2_000
+"""The records in the segments that a step of the merge finishes. A longer step would keep the UI thread waiting."""
+_STEP_RECORDS_PER_PARTITION: Final = 32
+"""Each step visits every partition, so with many partitions, it must be longer to be worth that."""
 _MIN_RECORDS_PER_MS: Final = 10
 """The density per partition from which copying runs of records is faster than sorting single records."""
 MAX_HELD_BYTES: Final = 16 << 20
 """The memory limit for waiting records, across all partitions."""
-_MAX_TIMESTAMP: Final = 1 << 63
-"""A value later than any timestamp."""
+
+
+class _Place(NamedTuple):
+    """A place in the merged order. Equal times are ordered by topic and partition, not by their arrival."""
+
+    time: int
+    topic: int
+    """The position of the topic among those that are merged."""
+    partition: int
 
 
 @dataclass(slots=True)
@@ -48,6 +57,9 @@ class _Segment:
     def is_closed(self) -> bool:
         """Return whether the segment takes no more records. Its memory is freed only when all have been taken."""
         return self.start > 0 or len(self.times) >= _SEGMENT_RECORDS or self.kept >= _SEGMENT_BYTES
+
+
+_END: Final = _Place(1 << 63, 0, 0)
 
 
 class _Run(NamedTuple):
@@ -114,12 +126,16 @@ class TimestampMerger:
     def __init__(self, most_held: int | None = None) -> None:
         self._most_held = most_held or MAX_HELD_BYTES
         self._by_partition: dict[int, _PartitionQueue] = {}
+        self._kept = 0
         self.released = asyncio.Event()
         """Set when records leave the buffer."""
 
     def add(self, partition: int, records: LazyRecords) -> None:
         """Queue the next matched records of a partition."""
-        self._queue_for(partition).add(records.origin, RecordColumns.of(records.raws))
+        waiting = self._queue_for(partition)
+        self._kept -= waiting.kept
+        waiting.add(records.origin, RecordColumns.of(records.raws))
+        self._kept += waiting.kept
 
     def advance(self, partition: int, time_ms: int) -> None:
         """Record that a partition has been scanned up to a timestamp, with or without matches."""
@@ -133,15 +149,13 @@ class TimestampMerger:
 
     def has_room(self, partition: int) -> bool:
         """Return whether a partition may add records: within its share, or as long as the others leave memory."""
-        return (
-            not self.is_full(partition)
-            or sum(waiting.kept for waiting in self._by_partition.values()) < self._most_held
-        )
+        return self._kept < self._most_held or not self.is_full(partition)
 
     @property
     def has_full(self) -> bool:
         """Return whether any partition exceeds its share of memory."""
-        return any(map(self.is_full, self._by_partition))
+        share = self.share
+        return any(waiting.kept > share for waiting in self._by_partition.values())
 
     @property
     def share(self) -> int:
@@ -155,18 +169,29 @@ class TimestampMerger:
         """Remove and return records that precede anything the `awaited` partitions can still produce, or None."""
         return merge_ready_records([(self, awaited)])
 
-    def safe_until(self, awaited: Iterable[int]) -> int:
-        """Return the latest timestamp up to which records can be released in order from the first segments."""
-        longer = (waiting for waiting in self._by_partition.values() if len(waiting.segments) > 1)
-        ends = [waiting.segments[0].times[-1] for waiting in longer]
-        return min(
-            chain(ends, (self._queue_for(partition).read_to for partition in awaited)), default=_MAX_TIMESTAMP
+    def safe_until(self, awaited: Iterable[int], topic: int) -> _Place:
+        """Return the place up to which the next step can release records in order."""
+        limits = [(self._queue_for(partition).read_to, topic, partition) for partition in awaited]
+        ends = sorted(
+            (segment.times[-1], partition, len(segment.times) - segment.start)
+            for partition, waiting in self._by_partition.items()
+            for segment in waiting.segments
         )
+        room = max(_STEP_RECORDS, _STEP_RECORDS_PER_PARTITION * len(self._by_partition))
+        for time, partition, count in ends:
+            if (room := room - count) <= 0:
+                limits.append((time, topic, partition))
+                break
+        return _Place(*min(limits, default=_END))
 
-    def take(self, until: int) -> list[_Run]:
-        """Remove and return the records up to the time `until` from the first segment of each partition."""
-        non_empty = [waiting for waiting in self._by_partition.values() if waiting.segments]
-        taken = [run for waiting in non_empty if (run := waiting.take(until)) is not None]
+    def take(self, until: _Place, topic: int) -> list[_Run]:
+        """Remove and return the records up to a place, partition by partition."""
+        taken = []
+        for partition, waiting in sorted(self._by_partition.items()):
+            time = until.time if (topic, partition) <= until[1:] else until.time - 1
+            while waiting.segments and (run := waiting.take(time)) is not None:
+                taken.append(run)
+                self._kept -= run.kept
         if taken:
             self.released.set()
         return taken
@@ -178,6 +203,7 @@ class TimestampMerger:
         """
         if wanted is None:
             self._by_partition.clear()
+            self._kept = 0
             return 0
         count = len(self)
         if count:
@@ -185,6 +211,7 @@ class TimestampMerger:
                 (index, old) for index, old in self._by_partition.items() if wanted.includes_partition(index)
             )
             self._by_partition = {partition: _filter_queue(old, wanted) for partition, old in retained}
+            self._kept = sum(waiting.kept for waiting in self._by_partition.values())
         return count
 
     def _queue_for(self, partition: int) -> _PartitionQueue:
@@ -200,8 +227,8 @@ def merge_ready_records(orders: Sequence[tuple[TimestampMerger, Iterable[int]]])
 
     Each topic's buffer is paired with its awaited partitions.
     """
-    until = min(order.safe_until(awaited) for order, awaited in orders)
-    taken = [run for order, _ in orders for run in order.take(until)]
+    until = min(order.safe_until(awaited, topic) for topic, (order, awaited) in enumerate(orders))
+    taken = [run for topic, (order, _) in enumerate(orders) for run in order.take(until, topic)]
     return _merge_runs(taken) if taken else None
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import random
+import time
 from collections import defaultdict
 from collections.abc import Sequence
 from types import SimpleNamespace
@@ -12,7 +13,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.records.lazy_records import LazyRecords
-from ktui.adapters.records.reading import time_order
+from ktui.adapters.records.reading import delivery, time_order
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.delivery import deliver_records, silent_partitions_message
 from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
@@ -27,8 +28,8 @@ from tests.support.patience import PATIENCE_S
 
 def found(partition: int, first: int, times: list[int], size: int = 0) -> LazyRecords:
     raws: list[Any] = [
-        SimpleNamespace(offset=first + at, timestamp=time, key=None, value=b"v" * size, headers=[])
-        for at, time in enumerate(times)
+        SimpleNamespace(offset=first + at, timestamp=at_ms, key=None, value=b"v" * size, headers=[])
+        for at, at_ms in enumerate(times)
     ]
     return LazyRecords("t", partition, TimestampType.CREATE, raws)
 
@@ -49,6 +50,8 @@ def test_partitions_are_merged_by_timestamp_while_each_keeps_its_offset_order(
         [chance.randint(-1, 40) for _ in range(chance.randint(0, 30))] for _ in range(chance.randint(1, 5))
     ]
     monkeypatch.setattr(time_order, "_SEGMENT_RECORDS", chance.randint(1, 6))
+    monkeypatch.setattr(time_order, "_STEP_RECORDS", chance.randint(1, 12))
+    monkeypatch.setattr(time_order, "_STEP_RECORDS_PER_PARTITION", 1)
     order = TimestampMerger()
     given_on = []
     left = dict.fromkeys(range(len(times)), 0)
@@ -69,7 +72,8 @@ def test_partitions_are_merged_by_timestamp_while_each_keeps_its_offset_order(
     for partition, offset in places:
         by_partition[partition].append(offset)
     assert all(offsets == sorted(offsets) for offsets in by_partition.values())
-    counted = [max(times[partition][: offset + 1]) for partition, offset in places]
+    # Equal times are in partition order, so the result does not depend on the order of arrival.
+    counted = [(max(times[partition][: offset + 1]), partition) for partition, offset in places]
     assert counted == sorted(counted)
 
 
@@ -80,6 +84,8 @@ def test_merge_by_timestamp_pauses_a_partition_with_too_many_buffered_bytes() ->
     assert order.next({0, 1}) is None
     assert (order.is_full(0), order.is_full(1)) == (False, True)
     order.advance(0, 9)
+    assert order.next({0, 1}) is None, "partition 0 may have more records of that time"
+    order.advance(0, 10)
     assert len(order.next({0, 1}) or ()) == 10
     assert not order.has_full
 
@@ -119,6 +125,40 @@ async def test_merge_by_timestamp_stops_waiting_for_an_unresponsive_partition_an
     run.finish(StopReason.INTERRUPT, "")
     run.found.set()
     await asyncio.wait_for(handing_on, PATIENCE_S)
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+async def test_time_in_which_ktui_was_suspended_is_no_silence(monkeypatch) -> None:
+    monkeypatch.setattr(delivery, "_MAX_LATENESS_S", 0.1)
+    keeper = NotifyingBuffer()
+    run = tail_of(keeper)
+    run.cursors[1].patience_s = 0.4
+    run.order.add(0, found(0, 0, [7]))
+    handing_on = asyncio.create_task(deliver_records(run))
+    await asyncio.sleep(0)
+    run.cursors[1].mark_waiting(asyncio.get_running_loop().time())
+    time.sleep(0.5)  # noqa: ASYNC251 - the whole process stands still
+    run.found.set()
+    await asyncio.sleep(0.01)
+    assert (keeper.shown, run.view().notes) == (0, ())
+    await asyncio.wait_for(keeper.was_given.wait(), PATIENCE_S)
+    assert run.view().notes == (silent_partitions_message([1]),)
+    handing_on.cancel()
+
+
+@pytest.mark.slow
+def test_step_of_the_merge_finishes_several_segments_of_many_partitions() -> None:
+    order = TimestampMerger()
+    for partition in range(100):
+        for first in range(0, 1_500, 500):
+            order.add(
+                partition,
+                found(partition, first, [100 * n + partition + 1 for n in range(first, first + 500)]),
+            )
+    steps = list(iter(lambda: order.next(()), None))
+    assert sum(map(len, steps)) == 150_000
+    assert 3 <= len(steps) <= 50
 
 
 class NotifyingQueue(RecordQueue):
