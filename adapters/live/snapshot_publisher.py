@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 
 if TYPE_CHECKING:
@@ -28,8 +29,8 @@ BATCH_S: Final = 0.05
 """The minimum interval between batches. Events that arrive sooner wait for the next batch."""
 COALESCE_S: Final = 0.005
 """The delay before the first event after a pause is reduced, so that events right behind it join the batch."""
-HOLD_CHECK_INTERVAL_S: Final = 0.002
-"""The interval at which a postponed batch checks whether it may run."""
+_HOLD_CHECKS: Final = Backoff(0.002, BATCH_S)
+"""The delays after which a postponed batch checks whether it may run. A long hold waits for a broker."""
 
 
 class SnapshotPublisher:
@@ -49,6 +50,7 @@ class SnapshotPublisher:
         self._on_change = on_change
         self._pending_events: list[ClusterEvent] = []
         self._is_due = False
+        self._holds = 0
         self._next_at = 0.0
         """The loop time before which no further batch is reduced."""
         self._failure: Exception | None = None
@@ -108,10 +110,17 @@ class SnapshotPublisher:
 
     def _run_scheduled_update(self) -> None:
         """Reduce the scheduled batch, or retry shortly while `is_held` returns True."""
-        if self._is_due and self.is_held():
-            asyncio.get_running_loop().call_later(HOLD_CHECK_INTERVAL_S, self._run_scheduled_update)
-        elif self._is_due:
+        if self._is_due and not self._postpone_if_held():
             self._reduce()
+
+    def _postpone_if_held(self) -> bool:
+        """Schedule another attempt at the batch if it is held, and return whether it is."""
+        if not self.is_held():
+            self._holds = 0
+            return False
+        asyncio.get_running_loop().call_later(_HOLD_CHECKS.delay_s(self._holds), self._run_scheduled_update)
+        self._holds += 1
+        return True
 
     def _reduce(self) -> None:
         """Apply the pending events, and call `on_change` if the snapshot changed. An error is stored for `flush`."""

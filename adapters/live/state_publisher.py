@@ -33,7 +33,7 @@ from ktui.adapters.latency.model import NOT_MEASURED, LatencySnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.live.snapshot_publisher import BATCH_S as BATCH_S
-from ktui.adapters.live.snapshot_publisher import COALESCE_S, HOLD_CHECK_INTERVAL_S, SnapshotPublisher
+from ktui.adapters.live.snapshot_publisher import COALESCE_S, SnapshotPublisher
 from ktui.adapters.mirror.incoming import NO_FLOWS, IncomingFlows
 from ktui.adapters.mirror.standby import StandbyMarker
 from ktui.adapters.problems.limits import ProblemLimits
@@ -237,11 +237,9 @@ class StatePublisher(SnapshotPublisher):
 
     def _run_scheduled_update(self) -> None:
         """Build the next state if one is due, on the worker thread if enabled. Retry shortly while `is_held`."""
-        if self._is_building or not self._is_due:
+        if self._is_building or not self._is_due or self._postpone_if_held():
             return
-        if self.is_held():
-            asyncio.get_running_loop().call_later(HOLD_CHECK_INTERVAL_S, self._run_scheduled_update)
-        elif self._uses_worker_thread:
+        if self._uses_worker_thread:
             updates = self._take_pending_updates()
             self._is_due = False
             self._is_building = True
