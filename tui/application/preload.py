@@ -23,6 +23,10 @@ MODULES: Final = (
     "ktui.tui.dialogs.quitting",
     "ktui.tui.application.help",
     "ktui.tui.dialogs.opening",
+    # The first tail needs these.
+    "ktui.adapters.authentication.client_properties",
+    "ktui.adapters.records.matching.matcher",
+    "ktui.adapters.records.reading.start",
 )
 
 
