@@ -6,6 +6,7 @@ import gzip
 import json
 import re
 from collections.abc import Callable, Container
+from functools import partial
 from math import inf
 from typing import Final
 
@@ -28,6 +29,11 @@ RECORDS: Final = 6_000
 WANTED: Final = 123
 """The order that the searches look for."""
 FEW: Final = 1_200
+LONG: Final = 60
+_HEADERS: Final = (
+    ("traceparent", b"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"),
+    ("app", b"shop"),
+)
 _FIRST_ID: Final = 100_000_000
 
 
@@ -61,6 +67,24 @@ def cluster_with_records() -> BusyCluster:
     topics["orders"] = stored_topic(text_key, RECORDS)
     topics["orders-avro"] = stored_topic(text_key, RECORDS, value=avro_order)
     topics["orders-protobuf"] = stored_topic(text_key, RECORDS, value=protobuf_order)
+    return BusyCluster(stored=topics)
+
+
+def cluster_with_shapes() -> BusyCluster:
+    """Return a cluster with a topic for each ordinary shape of record."""
+    orders = partial(stored_topic, text_key, RECORDS)
+    topics = {
+        "few": stored_topic(text_key, FEW),
+        "few-headers": stored_topic(text_key, FEW, headers=_HEADERS),
+        "lines": orders(value=lambda number: order(number) + b"\n"),
+        "binary": orders(value=lambda number: b"\0\0\0\0\x07\xff" + order(number)),
+        "headers": orders(headers=_HEADERS),
+        "single": orders(batch_records=1),
+        "wide": orders(batch_records=20, partition_count=300),
+        "long": stored_topic(
+            text_key, LONG, value=lambda number: order(number).ljust(100_000), batch_records=1
+        ),
+    }
     return BusyCluster(stored=topics)
 
 
@@ -203,6 +227,15 @@ def back_up(ktui: Process) -> Counts:
 def restore(ktui: Process) -> Counts:
     counts = _after_small_topic(ktui, "restore {topic}.gz --as {topic}-restored --allow-expiry --execute")
     ktui.check(ktui.cluster.records("text-restored") == _size("text"), "every record in the new topic")
+    return counts
+
+
+def create_topics(ktui: Process) -> Counts:
+    layout = ("--partitions", "1", "--replication-factor", "1", *BOOTSTRAP)
+    ktui.run("topic", "create", "first", *layout)  # This does the imports.
+    with ktui.measure(round_trips=True) as counts:
+        output = ktui.run("topic", "create", *(f"new-{number}" for number in range(50)), *layout)
+    ktui.check(len(set(re.findall(r"new-\d+", output))) == 50, f"every topic in {output[:500]}")
     return counts
 
 

@@ -17,6 +17,8 @@ from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.benchmarks.counted.inside.lockstep import EPOCH
 
 BATCH: Final = 100
+"""The records in a batch, which then has about 16 kB, the default of Java's producer."""
+_RECORD_INTERVAL_MS: Final = 7
 CREATED_AT: Final = EPOCH - 86_400
 ORDER_SCHEMA: Final = {
     "type": "record",
@@ -100,18 +102,21 @@ class StoredLog:
     """A partition that no longer grows."""
 
     batches: list[bytes]
+    batch_records: int = BATCH
 
     def end(self, at: float) -> int:
-        return BATCH * len(self.batches) if at > CREATED_AT else 0
+        return self.batch_records * len(self.batches) if at > CREATED_AT else 0
 
     def timestamp(self, offset: int) -> int:
         return int(1_000 * CREATED_AT)
 
     def read(self, offset: int, max_bytes: int, at: float) -> bytes:
-        first = offset // BATCH
+        first = offset // self.batch_records
         chosen = self.batches[first : first + max(1, max_bytes // len(self.batches[0]))]
         # The checksum does not cover the base offset.
-        return b"".join((BATCH * index).to_bytes(8) + data[8:] for index, data in enumerate(chosen, first))
+        return b"".join(
+            (self.batch_records * index).to_bytes(8) + data[8:] for index, data in enumerate(chosen, first)
+        )
 
 
 @dataclass
@@ -132,18 +137,30 @@ class WrittenLog:
 
 @cache
 def stored_topic(
-    key: Callable[[int], bytes], records: int, copies: int = 1, value: Callable[[int], bytes] = order
+    key: Callable[[int], bytes],
+    records: int,
+    copies: int = 1,
+    value: Callable[[int], bytes] = order,
+    *,
+    headers: tuple[tuple[str, bytes], ...] = (),
+    batch_records: int = BATCH,
+    partition_count: int = 3,
 ) -> list[StoredLog]:
-    """Return three partitions that Java's partitioner has filled with orders.
+    """Return partitions that Java's partitioner has filled with orders.
 
-    All batches are repeated, except that with the lowest numbers, which comes last.
+    All batches are repeated, except that with the lowest numbers, which comes last if there are copies.
     """
-    partitions: list[list[SampleRecord]] = [[], [], []]
+    partitions: list[list[SampleRecord]] = [[] for _ in range(partition_count)]
     number = 0
-    each = records // 3
+    each = records // partition_count
     while min(map(len, partitions)) < each:
-        chosen = partitions[(murmur2(key(number)) & 0x7FFFFFFF) % 3]
-        chosen.append(SampleRecord(len(chosen), int(1_000 * CREATED_AT), key(number), value(number), []))
+        chosen = partitions[(murmur2(key(number)) & 0x7FFFFFFF) % partition_count]
+        at_ms = int(1_000 * CREATED_AT) + _RECORD_INTERVAL_MS * number
+        chosen.append(SampleRecord(len(chosen), at_ms, key(number), value(number), list(headers)))
         number += 1
-    batches = ([batch(one[at : at + BATCH]) for at in range(0, each, BATCH)] for one in partitions)
-    return [StoredLog([*rest * copies, first]) for first, *rest in batches]
+    starts = range(0, each, batch_records)
+    batches = ([batch(one[at : at + batch_records]) for at in starts] for one in partitions)
+    return [
+        StoredLog([*rest * copies, first] if copies > 1 else [first, *rest], batch_records)
+        for first, *rest in batches
+    ]

@@ -119,6 +119,20 @@ SESSIONS: Final = (
     ),
     Session(
         {
+            "tail-lines": print_orders(topic="lines"),
+            "tail-single": print_orders(topic="single"),
+            "tail-binary": print_orders(topic="binary", word="0x0000000007"),
+            "tail-headers": print_orders(topic="headers"),
+            "tail-wide": print_orders(topic="wide"),
+            "tail-long": print_orders(topic="long", count=commands.LONG),
+            "tail-masked-headers": partial(commands.print_masked, "few-headers"),
+            "create-topics": commands.create_topics,
+        },
+        commands.cluster_with_shapes,
+        with_instructions=2,
+    ),
+    Session(
+        {
             "produce-plain": produce("plain", order),
             "produce-keyed": produce("keyed", commands.keyed_line, "--key-separator", "|"),
             "produce-json": produce("json", commands.json_line, "--json"),

@@ -7,6 +7,7 @@ import os
 import shlex
 import subprocess
 import sys
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Future
 from contextlib import contextmanager
@@ -28,6 +29,10 @@ from tests.support.clusters.factory import running_sandbox
 
 PARTITIONS: Final = 6
 TIMEOUT_S: Final = 120
+BATCH_BYTES: Final = 16_384
+"""The default of Java's producer."""
+RECORD_INTERVAL_MS: Final = 7
+"""The time between records. Equal timestamps would be cheaper to merge and to format."""
 _PROPERTIES: Final = {
     "offsets.topic.replication.factor": "1",
     "offsets.topic.num.partitions": "6",
@@ -144,28 +149,34 @@ class Lab:
                 file.writelines(line(one["customer"], as_json(one).decode()) + "\n" for one in orders(count))
 
     def filled(self, shape: str, size: Size) -> str:
-        """Return the name of a topic with orders in a shape. `keyless`, `avro` and `proto` have no keys."""
+        """Return the name of a topic with orders in a shape."""
         self._fill(shape, size)
         return f"{shape}-{size.records}"
 
     @_once
     def _fill(self, name: str, size: Size) -> None:
         topic = f"{name}-{size.records}"
-        if (shape := SHAPES.get(name)) is None:
-            self.create([topic])
-            self.write_inputs(size.records)
-            self.shell(f"{self.script} produce {topic} {name} < plain-{size.records}")
-            return
+        shape = SHAPES[name]
         self.create([topic], size.partitions if shape.is_wide else PARTITIONS)
         options = {
             "enable.idempotence": True,
             "partitioner": "murmur2",
             "linger.ms": 100,
+            "batch.size": BATCH_BYTES,
             **dict(shape.producer),
         }
         producer = Producer(self._config() | options)
+        began_ms = time.time_ns() // 1_000_000 - RECORD_INTERVAL_MS * size.records
         for order in orders(size.records // shape.divisor):
-            producer.produce(topic, shape.value(order), order["customer"], headers=list(shape.headers))
+            at_ms = began_ms + RECORD_INTERVAL_MS * order["id"]
+            value = shape.value(order)
+            producer.produce(
+                topic,
+                value,
+                order["customer"] if shape.has_keys else None,
+                headers=list(shape.headers),
+                timestamp=at_ms,
+            )
             if order["id"] % 50_000 == 0:
                 producer.flush()
         producer.flush()

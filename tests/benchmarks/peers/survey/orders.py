@@ -13,6 +13,7 @@ from zlib import crc32
 
 import fastavro
 
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 from tests.benchmarks.peers.survey.row import Check
 
 STATUSES: Final = ("new", "paid", "shipped", "failed")
@@ -65,10 +66,23 @@ def _parsed_schema(version: int) -> Any:
     return fastavro.parse_schema(avro_schema(version))
 
 
+def _as_avro(order: Order, version: int = 1) -> bytes:
+    fastavro.schemaless_writer(out := io.BytesIO(), _parsed_schema(version), order)
+    return out.getvalue()
+
+
 def _with_schema_id(order: Order) -> bytes:
     version = SCHEMA_VERSIONS[order["id"] % len(SCHEMA_VERSIONS)]
-    fastavro.schemaless_writer(out := io.BytesIO(), _parsed_schema(version), order)
-    return version.to_bytes(5) + out.getvalue()
+    return version.to_bytes(5) + _as_avro(order, version)
+
+
+def _as_protobuf(order: Order) -> bytes:
+    return b"".join(
+        bytes([number << 3]) + uvarint_bytes(value)
+        if isinstance(value, int)
+        else bytes([number << 3 | 2]) + uvarint_bytes(len(value)) + value.encode()
+        for number, value in enumerate(order.values(), 1)
+    )
 
 
 class Shape(NamedTuple):
@@ -81,11 +95,18 @@ class Shape(NamedTuple):
     producer: tuple[tuple[str, object], ...] = ()
     """The producer's extra configs."""
     is_wide: bool = False
+    has_keys: bool = True
 
 
 SHAPES: Final = {
     "json": Shape(),
+    "keyless": Shape(has_keys=False),
+    "avro": Shape(_as_avro, has_keys=False),
+    "proto": Shape(_as_protobuf, has_keys=False),
     "masked": Shape(),
+    "masked-headers": Shape(headers=_HEADERS),
+    "lines": Shape(lambda order: as_json(order) + b"\n"),
+    "binary": Shape(lambda order: b"\0\0\0\0\x07" + bytes.fromhex(order["note"]) * 3),
     "nested": Shape(_nested),
     "headers": Shape(headers=_HEADERS),
     "large": Shape(lambda order: as_json(order | {"note": order["note"] * 1_000}), divisor=500),

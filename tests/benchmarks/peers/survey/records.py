@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections import Counter
 from collections.abc import Callable
@@ -63,6 +64,10 @@ def _pairs(count: int) -> Check:
     return lambda output: Counter(line for line in output.splitlines() if b"\t" in line) == expected
 
 
+def _one_line_each(count: int) -> Check:
+    return lambda output: len(re.findall(rb" c\d+ +(?:0x0000000007|\0\0\0\0\x07|\\x00)", output)) == count
+
+
 def tail(
     lab: Lab,
     size: Size,
@@ -83,7 +88,7 @@ def tail(
         commands["kcat"] = f"{lab.kcat} {_CONSUME} -t {topic} {kcat}"
     if script is not None:
         commands["script"] = f"{lab.script} {script} {topic} {shape}"
-    return Row(commands, check(size.records // SHAPES.get(shape, SHAPES["json"]).divisor))
+    return Row(commands, check(size.records // SHAPES[shape].divisor))
 
 
 def tail_over_tls(lab: Lab, size: Size) -> Row:
@@ -166,13 +171,15 @@ ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "tail, Avro in three versions": partial(tail, shape="registry", script="tail"),
     "tail, Protobuf": partial(tail, shape="proto", script="tail"),
     "tail, masked": partial(tail, options="-p masks", shape="masked", script="mask"),
+    "tail, masked, headers": partial(tail, options="-p masks", shape="masked-headers", script="mask"),
+    "tail, headers": partial(tail, shape="headers", kcat=r"-f '%T %p %o %k %h %s\n'"),
+    "tail, binary": partial(tail, shape="binary", kcat=_LINE, check=_one_line_each),
     "tail, TLS": tail_over_tls,
     "tail --where, nested": partial(tail, options=_WHERE, shape="nested", script="where", check=_LARGE_AMOUNTS),
     "tail --json, headers": partial(tail, options="--json", shape="headers", kcat="-J"),
     **{
         f"tail, {shape}": partial(tail, shape=shape, kcat=_LINE)
-        for shape in SHAPES
-        if shape not in ("json", "masked", "headers", "registry")
+        for shape in ("lines", "nested", "large", "tiny", "unbatched", "wide", "gzip", "lz4", "snappy", "zstd")
     },
     "topic keys": keys,
     "topic backup": backup,
