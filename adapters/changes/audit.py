@@ -11,6 +11,7 @@ import getpass
 import json
 import os
 import socket
+import threading
 from collections.abc import Callable, Mapping
 from dataclasses import field
 from datetime import UTC, datetime, timedelta
@@ -30,6 +31,8 @@ from ktui.frozen import frozen
 
 _FILE_MODE: Final = 0o600
 _RECENT_BYTES: Final = 4 << 20
+_WRITING: Final = threading.Lock()
+"""A line that another thread is still writing would look cut off."""
 
 
 def default_audit_path() -> Path:
@@ -98,27 +101,25 @@ class AuditLog:
             )
 
     def recent_parameters(
-        self, operation: str, name: str, cluster_id: str | None, within_s: float
-    ) -> list[Any]:
-        """Return the parameters of the recent changes that were sent for one resource. An unreadable log has none."""
-        quoted = json.dumps(name, ensure_ascii=False).encode(errors="backslashreplace")
+        self, operation: str, cluster_id: str | None, within_s: float
+    ) -> dict[str, list[Any]]:
+        """Return the parameters of the recent changes to single resources, by name. An unreadable log has none."""
         try:
             with self.path.open("rb") as file:
                 file.seek(max(0, file.seek(0, os.SEEK_END) - _RECENT_BYTES))
-                lines = [line for line in file if quoted in line and operation.encode() in line]
+                lines = [line for line in file if b'"intent"' in line and operation.encode() in line]
         except OSError:
-            return []
+            return {}
         since = self._now() - timedelta(seconds=within_s)
-        found = []
+        found: dict[str, list[Any]] = {}
         for line in lines:
             with contextlib.suppress(ValueError, KeyError, TypeError):  # A line can be cut off at either end.
                 entry = json.loads(line)
-                about = (entry["phase"], entry["operation"], entry["subject"]["names"], entry["cluster_id"])
-                if (
-                    about == ("intent", operation, [name], cluster_id)
-                    and datetime.fromisoformat(entry["at"]) > since
-                ):
-                    found.append(entry["parameters"])
+                (name,) = entry["subject"]["names"]
+                about = (entry["phase"], entry["operation"], entry["cluster_id"])
+                if about == ("intent", operation, cluster_id) and datetime.fromisoformat(entry["at"]) > since:
+                    parameters = entry["parameters"]
+                    found.setdefault(name, []).append(parameters)
         return found
 
     def _build_entry(self, phase: str, intent: AuditIntent) -> dict[str, object]:
@@ -145,9 +146,10 @@ class AuditLog:
         fd = os.open(self.path, os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC, _FILE_MODE)
         try:
             text = json.dumps(line, ensure_ascii=False, separators=(",", ":"))
-            data = (_missing_newline(fd) + text + "\n").encode("utf-8", "backslashreplace")
-            if os.write(fd, data) != len(data):
-                raise OSError("the line was only partly written; the disk may be full")
+            with _WRITING:
+                data = (_missing_newline(fd) + text + "\n").encode("utf-8", "backslashreplace")
+                if os.write(fd, data) != len(data):
+                    raise OSError("the line was only partly written; the disk may be full")
             os.fsync(fd)
         finally:
             os.close(fd)

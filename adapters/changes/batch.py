@@ -5,9 +5,11 @@ Every change still passes through `ChangeExecutor`, with its own guards, recheck
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
+from itertools import batched
 from typing import Any, Final
 
 from ktui.adapters.changes.change import YES, Change, ChangeSubject, Confirmation, ConfirmKind
@@ -16,6 +18,7 @@ from ktui.adapters.changes.harms import found_harms, harm_confirmation
 from ktui.adapters.changes.operation import Operation, ReportProgress
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
 from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.shared_reads import MAX_PLAN_AGE_S, sharing_reads
 from ktui.adapters.changes.user_sources import planned_together
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError
 from ktui.adapters.common.running_work import track
@@ -79,12 +82,14 @@ class ChangeBatch(Change):
         self.check()
         plans: list[ChangePlan] = []
         skipped: list[str] = []
-        with planned_together():
-            for change in self.changes:
-                try:
-                    plans.append(await executor.plan(change))
-                except NothingToDoError as error:
-                    skipped.append(str(error))
+
+        async def plan_or_skip(change: Change) -> None:
+            try:
+                plans.append(await executor.plan(change))
+            except NothingToDoError as error:
+                skipped.append(str(error))
+
+        await plan_each(self.changes, plan_or_skip)
         if not plans:
             raise NothingToDoError(" ".join(skipped))
         return BatchPlan(tuple(plans), tuple(skipped))
@@ -146,6 +151,19 @@ class ChangeBatch(Change):
         if len(messages) > _MAX_LISTED_OUTCOMES:
             messages = [f"All {len(messages)} changes were made."]
         return ChangeOutcome(OutcomeState.DONE, " ".join(messages), notes=tuple(dict.fromkeys(notes)))
+
+
+async def plan_each[C: Change, T](changes: Sequence[C], plan: Callable[[C], Awaitable[T]]) -> list[T]:
+    """Call `plan` for each change of one operation in order. The changes of each batch share their reads."""
+    results: list[T] = []
+    with planned_together():
+        for batch in batched(changes, MAX_BATCH_SIZE, strict=False):
+            subjects = [operation_for(change).subject(change) for change in batch]
+            names = dict.fromkeys(name for subject in subjects for name in subject.names)
+            sharing = sharing_reads(MAX_PLAN_AGE_S, ChangeSubject(subjects[0].kind, tuple(names)))
+            with sharing if len(changes) > 1 else nullcontext():
+                results += [await plan(change) for change in batch]
+    return results
 
 
 def batch_or_single(changes: Sequence[Change]) -> Change:

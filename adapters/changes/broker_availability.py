@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.changes.concurrent_reads import best_effort_each
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
+from ktui.adapters.changes.shared_reads import shared
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
@@ -38,7 +39,8 @@ async def _read_cordons(context: PlanContext, brokers: Sequence[int]) -> dict[in
     describe = partial(describe_log_dirs, partitions={})
     request = partial(context.admin.client.on_broker, ApiKey.DESCRIBE_LOG_DIRS, send=describe)
     with optional_reads_timeout(_CORDON_TIMEOUT_S):
-        responses = await best_effort_each(request, brokers, within_s=_CORDON_TIMEOUT_S)
+        read = partial(best_effort_each, request, brokers, within_s=_CORDON_TIMEOUT_S)
+        responses = await shared(("cordons", *brokers), read)
     return {
         broker: None if response is UNKNOWN else is_cordoned(response.directories)
         for broker, response in zip(brokers, responses, strict=True)
@@ -49,7 +51,8 @@ async def read_fenced(context: PlanContext) -> set[int] | None:
     """Return the inactive brokers on which the controller still places replicas, or None if they are unknown."""
     if context.identity.mode is Mode.ZOOKEEPER:
         return set()
-    cluster = await best_effort(context.admin.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster))
+    read = partial(context.admin.client.on_any_broker, ApiKey.DESCRIBE_CLUSTER, describe_cluster)
+    cluster = await best_effort(shared("registered brokers", read))
     if cluster is UNKNOWN or not cluster.reports_fenced:
         return None
     return {broker.id for broker in cluster.brokers} - context.identity.brokers.keys()

@@ -65,6 +65,7 @@ from ktui.adapters.changes.plan import (
 from ktui.adapters.changes.preconditions import verify_all
 from ktui.adapters.changes.quota_wait import DEFAULT_LIMIT_S, QuotaWait
 from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.shared_reads import oldest_read_s, shared
 from ktui.adapters.changes.shell import (
     format_create_command,
     format_kafka_command,
@@ -270,7 +271,8 @@ class ChangeExecutor:
         if not will_write or context.identity.mode is not Mode.ZOOKEEPER:
             return await self._draft(operation, context, change)
         # Only the request's own guard refuses the change, and it repeats a check that has failed or is outdated.
-        checking = best_effort(self.admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, check_outage_early))
+        check = partial(self.admin.client.on_any_broker, ApiKey.DESCRIBE_CONFIGS, check_outage_early)
+        checking = shared("ZooKeeper outage", lambda: best_effort(check()))
         draft, _ = await gather_pair(self._draft(operation, context, change), checking)
         return draft
 
@@ -360,6 +362,7 @@ class ChangeExecutor:
             preconditions=draft.preconditions,
             harm_checks=draft.harm_checks,
             profile_notices=tuple(one.notice for one in recognize(self._target, identity.cluster_id)),
+            planned_at_s=oldest_read_s(),
             changes_nothing=draft.changes_nothing or operation.changes_nothing(change),
         )
 

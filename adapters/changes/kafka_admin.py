@@ -10,12 +10,14 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.known_groups import known_group
+from ktui.adapters.changes.known_groups import batch_with_group, known_group
 from ktui.adapters.changes.leader_sizes import fetch_leader_sizes
 from ktui.adapters.changes.optional_reads import best_effort, optional_timeout_s, unknown_to_none
+from ktui.adapters.changes.shared_reads import batch_of, shared
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.validate_only import EarlyKRaftError, require_validation
 from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.confirmation.topics import topic_or_none
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -81,7 +83,7 @@ _DEFAULT_KEYS: Final = (
 
 
 class BrokerAdmin:
-    """The reads and changes that several operations share. It caches no cluster state.
+    """The reads and changes that several operations share. It caches no cluster state, except within `sharing_reads`.
 
     Operations send their own requests through `client`. Every method may raise AdapterError.
     """
@@ -128,20 +130,25 @@ class BrokerAdmin:
 
     async def confirmed_identity(self) -> ClusterInfo:
         """Fetch the identity while other brokers confirm the list of brokers, and avoid those that are stale."""
-        return await self.client.avoiding_stale_brokers(self.identity)
+        return await shared("identity", partial(self.client.avoiding_stale_brokers, self.identity))
 
     async def topic(self, name: str) -> TopicDescription | None:
         """Describe a topic, or return None if it does not exist."""
-        return await self.client.describe_topic(name)
+        if batch := batch_of(SubjectKind.TOPIC, name):
+            return topic_or_none((await self._describe(batch))[name])
+        return await shared(("topic", name), partial(self.client.describe_topic, name))
+
+    async def _describe(self, names: Sequence[str]) -> Mapping[str, TopicDescription | RequestError]:
+        return await shared(("topics", *names), partial(self.client.describe_topics, names))
 
     async def describe_topics(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         """Describe several topics, omitting those that could not be described."""
-        described = await self.client.describe_topics(names)
+        described = await self._describe(names)
         return {name: topic for name, topic in described.items() if isinstance(topic, TopicDescription)}
 
     async def existing_topics(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         """Describe several topics, omitting only those that do not exist. Raises the error of any other."""
-        described = await self.client.describe_topics(names)
+        described = await self._describe(names)
         for error in described.values():
             if isinstance(error, RequestError) and error.code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 raise error
@@ -149,7 +156,9 @@ class BrokerAdmin:
 
     async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
         """Describe the topic on several brokers concurrently, and return the result from each one that responds."""
-        return await self._with_live_brokers(partial(self._describe_on, name))
+        names = batch_of(SubjectKind.TOPIC, name) or (name,)
+        read = partial(self._with_live_brokers, partial(self._describe_on, names))
+        return [topic_or_none(view[name]) for view in await shared(("views", *names), read, is_polled=True)]
 
     async def _with_live_brokers[T](self, read: Callable[[Sequence[int], int | None], Awaitable[T]]) -> T:
         """Call `read` with the live brokers and the controller, if known.
@@ -167,13 +176,13 @@ class BrokerAdmin:
         return await read([broker.id for broker in header.brokers], header.controller_id)
 
     async def _describe_on(
-        self, name: str, live: Sequence[int], controller: int | None
-    ) -> Sequence[TopicDescription | None]:
+        self, names: Sequence[str], live: Sequence[int], controller: int | None
+    ) -> Sequence[Mapping[str, TopicDescription | RequestError]]:
         current = (broker for broker in live if not self.client.is_stale(broker))
         # The controller propagates changes to the other brokers, so it knows of them first.
         brokers = sorted(current, key=lambda broker: broker != controller)
         describe = partial(
-            self.client.describe_topic, name, timeout_s=min(_BROKER_CHECK_TIMEOUT_S, self._timeout_s)
+            self.client.describe_topics, names, timeout_s=min(_BROKER_CHECK_TIMEOUT_S, self._timeout_s)
         )
         results = await asyncio.gather(
             *(describe(broker=broker) for broker in brokers[:_MAX_BROKERS_CHECKED]), return_exceptions=True
@@ -185,7 +194,7 @@ class BrokerAdmin:
         )
         if unexpected is not None:
             raise unexpected
-        return views or [await self.topic(name)]
+        return views or [await self.client.describe_topics(names)]
 
     async def overrides(self, name: str) -> Mapping[str, str] | None:
         """Return the configs set on the topic itself, or None if the principal may not read them."""
@@ -201,7 +210,9 @@ class BrokerAdmin:
 
     async def defaults(self) -> TopicDefaults:
         """Read the defaults for new topics from the first broker that responds. All are None without permission."""
-        return await self._with_live_brokers(lambda live, _: self._read_defaults(live))
+        return await shared(
+            "defaults", lambda: self._with_live_brokers(lambda live, _: self._read_defaults(live))
+        )
 
     async def _read_defaults(self, brokers: Sequence[int]) -> TopicDefaults:
         last_error: AdapterError = NoResponseError("No brokers are available.")
@@ -226,17 +237,22 @@ class BrokerAdmin:
 
     async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
         """Send CreateTopics to the controller and return the topic's result."""
+        return (await self.create_all([spec], validate_only=validate_only, timeout_s=timeout_s))[spec.name]
 
-        async def send(link: Link) -> ChangeResult:
+    async def create_all(
+        self, specs: Sequence[CreateTopic], *, validate_only: bool, timeout_s: float
+    ) -> Mapping[str, ChangeResult]:
+        """Send one CreateTopics request to the controller and return each topic's result."""
+
+        async def send(link: Link) -> Mapping[str, ChangeResult]:
             if validate_only:
                 await require_validation(link, ApiKey.CREATE_TOPICS)
-            results = await create_topics(
+            return await create_topics(
                 link,
-                [_to_new_topic(spec)],
+                [*map(_to_new_topic, specs)],
                 validate_only=validate_only,
                 timeout_s=timeout_s * SERVER_TIMEOUT_FRACTION,
             )
-            return results[spec.name]
 
         return await self.client.on_controller(send, timeout_s)
 
@@ -311,7 +327,8 @@ class BrokerAdmin:
         if kind is SubjectKind.CLUSTER:
             # Without Describe on the cluster, the broker reports no operations, whatever the ACLs allow.
             describe = partial(describe_cluster, include_operations=True)
-            return (await self.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)).operations or None
+            read = partial(self.client.on_any_broker, ApiKey.DESCRIBE_CLUSTER, describe)
+            return (await shared("cluster operations", read)).operations or None
         if kind is SubjectKind.GROUP:
             return await self._group_operations(name)
         if kind is SubjectKind.TRANSACTIONAL_ID:
@@ -322,11 +339,18 @@ class BrokerAdmin:
             return frozenset({AclOperation.WRITE} if may_write else ())
         if kind is not SubjectKind.TOPIC or topic_name_error(name) is not None:
             return None
+        names = batch_of(SubjectKind.TOPIC, name) or (name,)
+        return (await shared(("topic operations", *names), partial(self.topic_operations, names))).get(name)
+
+    async def topic_operations(self, names: Sequence[str]) -> Mapping[str, frozenset[AclOperation] | None]:
+        """Return the authorized operations of topics from one request, omitting the topics that have an error."""
         raw = await self.client.on_any_broker(
-            ApiKey.METADATA, partial(fetch_metadata, topics=[name], include_operations=True)
+            ApiKey.METADATA, partial(fetch_metadata, topics=names, include_operations=True)
         )
         response = await run_steps(MetadataDecoder().decode_named(raw))
-        return response.operations.get(name) if response.topic_errors.get(name, 0) == 0 else None
+        return {
+            name: found for name, found in response.operations.items() if not response.topic_errors.get(name)
+        }
 
     async def listed_group(self, name: str) -> GroupListing | None:
         """Return the group's listing, which names its coordinator. None does not prove that the group is absent."""
@@ -353,12 +377,12 @@ class BrokerAdmin:
         listed = await self.listed_group(name)
         if listed is None or (kind := listed.type) is None:
             return None
-        return await self.client.on_coordinator(
-            ApiKey.DESCRIBE_GROUPS,
-            name,
-            lambda link: group_operations(link, kind, name),
-            coordinator=listed.coordinator,
+        names = [one.name for one in batch_with_group(listed)] or [name]
+        send = partial(group_operations, kind=kind, names=names)
+        read = partial(
+            self.client.on_coordinator, ApiKey.DESCRIBE_GROUPS, name, send, coordinator=listed.coordinator
         )
+        return (await shared(("group operations", *names), read)).get(name)
 
 
 def _unless_refused(listed: ListedGroups) -> ListedGroups:

@@ -7,6 +7,9 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.shared_reads import batch_of
+
 if TYPE_CHECKING:
     from ktui.adapters.groups.model import GroupListing
 
@@ -30,3 +33,11 @@ def remember_groups(groups: Mapping[str, GroupListing]) -> None:
 def known_group(name: str) -> GroupListing | None:
     """Return a group's earlier listing. It only says where to ask: the group may have moved, changed or gone since."""
     return _KNOWN.get({}).get(name)
+
+
+def batch_with_group(listed: GroupListing) -> list[GroupListing]:
+    """Return the groups of the current batch that one request can read with this one, or [] if it is in no batch."""
+    if known_group(listed.name) != listed:
+        return []
+    others = filter(None, map(known_group, batch_of(SubjectKind.GROUP, listed.name)))
+    return [one for one in others if one.coordinator == listed.coordinator and one.type is listed.type]

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
-from functools import partial
+from collections.abc import Collection, Sequence
 from typing import Final
 
 from ktui.adapters.changes.change import PermissionRequirement, ResourcePermission, SubjectKind
@@ -12,12 +11,8 @@ from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.common.steps import run_steps
 
 _ERROR_CODES: Final = {
     SubjectKind.TOPIC: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
@@ -54,22 +49,11 @@ async def _fetch_authorized_operations(admin: BrokerAdmin, resources: Collection
     topics = [name for kind, name in resources if kind is SubjectKind.TOPIC]
     granted: _Granted = {}
     if len(topics) > TOPICS_PER_BATCH:
-        found = unknown_to_none(await best_effort(_fetch_topic_operations(admin, topics))) or {}
+        found = unknown_to_none(await best_effort(admin.topic_operations(topics))) or {}
         granted = {(SubjectKind.TOPIC, name): found.get(name) for name in topics}
     ordered = [resource for resource in resources if resource not in granted]
     results = await best_effort_each(lambda resource: admin.authorized_operations(*resource), ordered)
     return granted | dict(zip(ordered, map(unknown_to_none, results), strict=True))
-
-
-async def _fetch_topic_operations(
-    admin: BrokerAdmin, names: Sequence[str]
-) -> Mapping[str, frozenset[AclOperation] | None]:
-    """Return the authorized operations of many topics from one request, omitting the topics that have an error."""
-    raw = await admin.client.on_any_broker(
-        ApiKey.METADATA, partial(fetch_metadata, topics=names, include_operations=True)
-    )
-    response = await run_steps(MetadataDecoder().decode_named(raw))
-    return {name: found for name, found in response.operations.items() if not response.topic_errors.get(name)}
 
 
 def _is_missing(permission: ResourcePermission, granted: _Granted) -> bool:

@@ -68,7 +68,7 @@ class QuotaWait:
                 return ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
             if self._has_waited:
                 self._report(ChangeProgress(ChangeStage.SENT, _NO_LONGER_THROTTLED))
-            result = await self._attempt(request)
+            result = await self.attempt(request)
             wait_s = max(result.throttled_s, _SHORTEST_WAIT_S)
             if result.code != ErrorCode.THROTTLING_QUOTA_EXCEEDED or now() + wait_s > deadline:
                 return result
@@ -91,7 +91,8 @@ class QuotaWait:
                 self._unreachable = error
             raise
 
-    async def _attempt(self, request: Callable[[], Awaitable[ChangeResult]]) -> ChangeResult:
+    async def attempt(self, request: Callable[[], Awaitable[ChangeResult]]) -> ChangeResult:
+        """Send a request once. A connection that the quota has muted counts as a throttled result."""
         token = LONGEST_MUTED_WAIT_S.set(_SHORTEST_WAIT_S)
         try:
             result = await request()

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.shared_reads import MAX_CHECK_AGE_S
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.polling.scope import Scope
 from ktui.adapters.topic_users.groups import MAX_TOPICS_TO_FIND, SharedGroupScan
@@ -17,8 +18,6 @@ from ktui.adapters.topic_users.sources import UserSources
 
 _PLANNING: ContextVar[tuple[PlanContext, Scope, list[UserSources]]] = ContextVar("_PLANNING")
 _SHARED: ContextVar[list[UserSources]] = ContextVar("_SHARED")
-_MAX_CHECK_AGE_S: Final = 1.0
-"""How long one scan serves the checks just before deletions. A wait for a quota is never shorter."""
 
 
 class GroupScans(NamedTuple):
@@ -35,7 +34,7 @@ _GROUP_SCANS: ContextVar[GroupScans] = ContextVar("_GROUP_SCANS")
 def sharing_group_scans(topic_count: int) -> Iterator[None]:
     """Make the plans in the block, and later their checks, scan the groups together if they are for many topics."""
     is_cheaper = topic_count > MAX_TOPICS_TO_FIND
-    scans = GroupScans(SharedGroupScan(), SharedGroupScan(_MAX_CHECK_AGE_S)) if is_cheaper else GroupScans()
+    scans = GroupScans(SharedGroupScan(), SharedGroupScan(MAX_CHECK_AGE_S)) if is_cheaper else GroupScans()
     token = _GROUP_SCANS.set(scans)
     try:
         yield

@@ -11,6 +11,7 @@ from typing import Final
 
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.shared_reads import shared
 from ktui.adapters.changes.topics.warnings import brokers_with_verb, missing_brokers
 from ktui.adapters.changes.validate_only import might_apply_validation
 from ktui.adapters.client.connections.codec import ApiKey
@@ -127,7 +128,7 @@ async def _check_creation(
                 worst, f"the brokers report only {len(worst.partitions)} of {partitions} partitions"
             )
         if worst.leaderless:
-            identity = await admin.identity()
+            identity = await shared("live brokers", admin.identity, is_polled=True)
             return CreationStatus(worst, _leaderless_reason(worst, identity.brokers))
     except AuthorizationError:
         reason = "you are not authorized to describe the topic (requires Describe)"

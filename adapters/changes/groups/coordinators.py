@@ -10,8 +10,9 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.known_groups import known_group, remember_groups
+from ktui.adapters.changes.known_groups import batch_with_group, known_group, remember_groups
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.shared_reads import shared
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.link import Link
@@ -176,7 +177,7 @@ async def describe_group(admin: BrokerAdmin, listed: GroupListing) -> CurrentGro
             )
         return group
 
-    response = await read_from_coordinator(admin, listed, read)
+    response = await _read_with_batch(admin, listed) or await read_from_coordinator(admin, listed, read)
     if response.seen is None or response.offsets is None:
         text = f"{name} was not changed: its members or offsets could not be read ({response.reason})."
         raise AuthorizationError(
@@ -188,6 +189,22 @@ async def describe_group(admin: BrokerAdmin, listed: GroupListing) -> CurrentGro
     )
 
 
+async def _read_with_batch(admin: BrokerAdmin, listed: GroupListing) -> GroupReport | None:
+    """Return the group's part of one read for its whole batch, or None if the group must be read on its own."""
+    batch = batch_with_group(listed)
+    if len(batch) < 2 or listed.type is GroupType.SHARE:
+        return None
+
+    async def read() -> Mapping[str, GroupReport]:
+        try:
+            return await read_from_coordinator(admin, listed, partial(read_groups, groups=batch))
+        except RequestError:  # The error may be about any of the groups.
+            return {}
+
+    report = (await shared(("groups", *(one.name for one in batch)), read)).get(listed.name)
+    return None if report is None or report.seen is None or report.offsets is None else report
+
+
 async def may_have_hidden_offsets(admin: BrokerAdmin, there: CurrentGroup) -> bool:
     """Return whether the group may have offsets on topics that the principal may not describe.
 
@@ -197,7 +214,8 @@ async def may_have_hidden_offsets(admin: BrokerAdmin, there: CurrentGroup) -> bo
     request = partial(
         hidden_topics, kind=there.listed.type or GroupType.CLASSIC, group=there.listed.name, topics=[OFFSETS]
     )
-    hidden = await best_effort(read_from_coordinator(admin, there.listed, request))
+    probe = partial(read_from_coordinator, admin, there.listed, request)
+    hidden = await best_effort(shared(("hidden offsets", there.listed.type), probe))
     return hidden is UNKNOWN or bool(hidden)
 
 

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from datetime import tzinfo
+from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.concurrent_reads import best_effort_each
 from ktui.adapters.changes.groups.coordinators import format_group_partition
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN
+from ktui.adapters.changes.shared_reads import shared
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import TopicDescription, TopicPartition
@@ -53,20 +55,24 @@ async def preview_next_records(
     topics: Mapping[str, TopicDescription],
     places: Mapping[TopicPartition, int],
     ends: Mapping[TopicPartition, int],
-    words: Callable[[Record], str],
+    masks: Masks,
+    zone: tzinfo | None,
 ) -> dict[TopicPartition, str]:
-    """Return a description of the next record at each position, formatted by `words`.
+    """Return a summary of the next record at each position.
 
     Only the first partitions are read, and those that cannot be read quickly are omitted.
     """
     keys = [key for key, offset in places.items() if offset < ends[key]][:_MAX_PREVIEWED_PARTITIONS]
-    records = await best_effort_each(
-        lambda key: read_next_record(admin, topics[key[0]], key[1], places[key], ends[key]), keys
+
+    async def describe(key: TopicPartition) -> str | None:
+        record = await read_next_record(admin, topics[key[0]], key[1], places[key], ends[key])
+        return None if record is None else summarize_record(record, masks, zone)
+
+    texts = await best_effort_each(
+        lambda key: shared(("next record", key, places[key], zone), partial(describe, key)), keys
     )
     return {
-        key: words(record)
-        for key, record in zip(keys, records, strict=True)
-        if record is not UNKNOWN and record is not None
+        key: text for key, text in zip(keys, texts, strict=True) if text is not UNKNOWN and text is not None
     }
 
 

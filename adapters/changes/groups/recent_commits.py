@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.groups.coordinators import CurrentGroup
@@ -15,6 +16,7 @@ from ktui.adapters.changes.optional_reads import (
     optional_reads_timeout,
     optional_timeout_s,
 )
+from ktui.adapters.changes.shared_reads import is_sharing_reads, shared
 from ktui.adapters.changes.user_sources import user_sources
 from ktui.adapters.changes.user_warnings import gap_warnings
 from ktui.adapters.cluster.mirror_topics import MirrorLog
@@ -22,9 +24,11 @@ from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
+from ktui.adapters.groups.history.shared_log import ReadExtent, read_log_extent
 from ktui.adapters.topic_users.mirrors import GroupCheckpoints
 from ktui.adapters.topic_users.model import Check
 from ktui.adapters.topic_users.search import UserSearch
+from ktui.adapters.topic_users.sources import UserSources
 from ktui.frozen import frozen
 
 _TIMEOUT_S: Final = 6.0
@@ -60,10 +64,17 @@ async def _read_log(admin: BrokerAdmin, group: str) -> GroupLog | Unread | None:
         # On such a server, every plan would carry the same caveat.
         if await admin.topic(OFFSETS_TOPIC) is None:
             return None
-        return await read_recent_log(admin.client, group)
+        return await read_recent_log(admin.client, group, _shared_extent(admin))
 
     with optional_reads_timeout(optional_timeout_s(_TIMEOUT_S)):
         return await read_evidence(read(), *_EVIDENCE)
+
+
+def _shared_extent(admin: BrokerAdmin) -> ReadExtent | None:
+    """Return a read of all partitions' ranges for the groups of a list, or None for a group on its own."""
+    if not is_sharing_reads():
+        return None
+    return partial(shared, "commit log", partial(read_log_extent, admin.client))
 
 
 def commit_age(log: GroupLog, topics: Collection[str]) -> float | Unknown | None:
@@ -101,7 +112,17 @@ async def _read_checkpoints(
     admin: BrokerAdmin, group: str, topics: Collection[str]
 ) -> tuple[GroupCheckpoints | None, tuple[str, ...]]:
     """Return the group's checkpoints on these topics, and a warning if there may be others."""
-    search = UserSearch(user_sources(admin), {}, (Check.MIRROR_MAKER,), mirror_logs=(MirrorLog.CHECKPOINTS,))
+
+    async def create_sources() -> UserSources:
+        return user_sources(admin)
+
+    # The sources keep the names of all topics, which each check would otherwise download again.
+    search = UserSearch(
+        await shared("user sources", create_sources),
+        {},
+        (Check.MIRROR_MAKER,),
+        mirror_logs=(MirrorLog.CHECKPOINTS,),
+    )
     await search.run((), within_s=optional_timeout_s())
     return search.mirrors.checkpoints_of(group, topics), tuple(
         gap_warnings(search.gaps(), Check.MIRROR_MAKER)

@@ -7,6 +7,7 @@ import contextlib
 import math
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.groups.coordinators import CurrentGroup, format_group_partition, require_group
@@ -23,6 +24,7 @@ from ktui.adapters.changes.harms import (
 )
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.shared_reads import oldest_read_s, shared
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.concurrency import gather_in_batches
 from ktui.adapters.common.errors import AdapterError
@@ -66,7 +68,7 @@ async def consumer_check(
 ) -> HarmCheck:
     """Return the check for a consumer without membership that still commits the partitions of the reset."""
     keys = [(move.topic, move.index) for move in change.moves]
-    read_at_s = time.monotonic()
+    read_at_s = oldest_read_s()
 
     async def find(seen: Committers) -> Findings:
         if seen.unread is not None and keys:
@@ -126,10 +128,9 @@ async def read_own_resets(context: PlanContext, operation: str, group: str) -> K
     offsets: dict[TopicPartition, list[int]] = {}
     if context.audit is None:
         return offsets
-    recent = await asyncio.to_thread(
-        context.audit.recent_parameters, operation, group, context.identity.cluster_id, RECENT_MS / 1000
-    )
-    for parameters in recent:
+    read = partial(context.audit.recent_parameters, operation, context.identity.cluster_id, RECENT_MS / 1000)
+    recent = await shared(("audit", operation), lambda: asyncio.to_thread(read))
+    for parameters in recent.get(group, ()):
         with contextlib.suppress(KeyError, TypeError):
             for move in parameters["moves"]:
                 offsets.setdefault((move["topic"], move["index"]), []).append(move["after"])

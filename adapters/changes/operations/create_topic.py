@@ -16,7 +16,7 @@ from ktui.adapters.changes.harms import HarmCheck
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
 from ktui.adapters.changes.shell import create_topic_args, format_ktui_command, topic_spec_args
@@ -32,6 +32,7 @@ from ktui.adapters.changes.topics.create_fields import (
     find_name_collision,
     topic_from_values,
 )
+from ktui.adapters.changes.topics.joint_creation import JOINT_CREATION
 from ktui.adapters.changes.topics.warnings import (
     brokers_with_verb,
     create_warnings,
@@ -175,9 +176,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         follower.on_configs_changed(affects_all_topics=False)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: CreateTopic) -> ChangeEvidence:
-        context.report_sent(plan)
-        send = partial(context.admin.create, change, validate_only=False, timeout_s=context.timeout_s)
-        result, lost = await context.await_result(context.quota.send(change.name, send))
+        result, lost = await context.await_result(_send(context, plan, change))
         if result is not None and result.code:
             raise _request_error(change, result)
         topic_id = result.topic_id if result is not None else None
@@ -187,6 +186,25 @@ class CreateTopicOperation(Operation[CreateTopic]):
             context.report_waiting("Topic created. Waiting for every partition to have a leader.")
         observed = await wait_for_creation(context.admin, change.name, topic_id, expected, context.patience)
         return _build_evidence(change, observed, lost, context.patience.wait_s)
+
+
+async def _send(context: ApplyContext, plan: ChangePlan, change: CreateTopic) -> ChangeResult:
+    """Send the topic with the others of its batch, if it has one. Once throttled, it is resent on its own."""
+
+    async def send_alone() -> ChangeResult:
+        context.report_sent(plan)
+        return await context.admin.create(change, validate_only=False, timeout_s=context.timeout_s)
+
+    if (joint := JOINT_CREATION.get()) is None:
+        return await context.quota.send(change.name, send_alone)
+    await joint.join(change)
+    context.report_sent(plan)
+    result = await context.quota.attempt(partial(joint.send, context.admin, change.name, context.timeout_s))
+    if result.code != ErrorCode.THROTTLING_QUOTA_EXCEEDED:
+        return result
+    context.report(ChangeProgress(ChangeStage.CHECKING, "Waiting for the controller mutation quota."))
+    async with joint.turn:
+        return await context.quota.send(change.name, send_alone, is_queued=True)
 
 
 async def _read_defaults_and_warnings(

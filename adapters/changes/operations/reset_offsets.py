@@ -53,6 +53,7 @@ from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.shared_reads import shared
 from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
 from ktui.adapters.client.client import all_values, known_values
 from ktui.adapters.client.confirmation.topics import doubt_warnings, undisputed
@@ -62,7 +63,7 @@ from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted, first_few
@@ -185,13 +186,13 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         consumer = await consumer_check(change, state, committers, read_resets)
         about_clients = (*(committers.about_mirror if consumer.found else committers.warnings), *about_state)
         positions = {(move.topic, move.index): move.after for move in change.moves[:_MAX_PLAN_LINES]}
-        describe = partial(
-            summarize_record, masks=DeadLetterMasks(context.target.mask_rules), zone=change.zone
+        masks = DeadLetterMasks(context.target.mask_rules)
+        unread = await preview_next_records(
+            context.admin, topics, positions, targets.ends, masks, change.zone
         )
-        unread = await preview_next_records(context.admin, topics, positions, targets.ends, describe)
         skipped = (
             f"{change.group} will skip {format_group_partition(key)} offset {record.offset:,}: "
-            f"{describe(record)}.{_gap_note(targets.current[key], record.offset)}"
+            f"{summarize_record(record, masks, change.zone)}.{_gap_note(targets.current[key], record.offset)}"
             for key, record in targets.skipped.items()
         )
         leading = (*_leading_warnings(change, state), *doubt_warnings(*topics.values()))
@@ -451,7 +452,11 @@ async def _compute_target_offsets(
     """Compute the new offset of each partition, clamped to the partition's valid range."""
     client = admin.client
     leaders = LeaderMap(topics.values())
-    ranges = all_values(await client.offset_ranges(keys, leaders))
+
+    async def read_ranges() -> Mapping[TopicPartition, OffsetRange]:
+        return all_values(await client.offset_ranges(keys, leaders))
+
+    ranges = await shared(("ranges", *keys), read_ranges)
     first = {key: ranges[key].first for key in keys}
     end = {key: ranges[key].end for key in keys}
     offsets, warnings = await _current_offsets(admin, change, state, end)
@@ -461,7 +466,10 @@ async def _compute_target_offsets(
     at_time: Mapping[TopicPartition, int] = {}
     if change.aim is ResetTarget.TIME:
         not_done = f"{change.group} was not changed"
-        at_time = await require_offsets_at_time(client, list(topics.values()), ranges, change.value, not_done)
+        search = partial(
+            require_offsets_at_time, client, list(topics.values()), ranges, change.value, not_done
+        )
+        at_time = await shared(("offsets at", change.value, *ranges.items()), search)
     skipped: dict[TopicPartition, Record] = {}
     if change.aim is ResetTarget.SKIP:
         for key in keys:

@@ -12,9 +12,8 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.gate.activity import working_time
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import working_timeout_at
-from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.error_codes import ThrottledError
-from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.reader import PartitionReader, ReadableRange
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.common.formats import format_limit
@@ -23,6 +22,7 @@ from ktui.adapters.groups.history.generations import build_generations
 from ktui.adapters.groups.history.log_scan import LogScan
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.history.offsets_topic import partition_of
+from ktui.adapters.groups.history.shared_log import ReadExtent, fetch_commits, open_commit_log
 
 _FETCH_BYTES: Final = 1 << 20
 """The maximum number of bytes per fetch."""
@@ -67,10 +67,14 @@ async def read_log_with(
     limits: ReadLimits,
     *,
     window_ms: float = inf,
+    read_extent: ReadExtent | None = None,
 ) -> GroupLog:
-    """Read a group's log like `read_group_log`, but stop once the last `window_ms` are covered."""
+    """Read a group's log like `read_group_log`, but stop once the last `window_ms` are covered.
+
+    `read_extent` returns offset ranges that other groups share. The log is then as of the time of those ranges.
+    """
     try:
-        location = await _locate_group_log(client, group)
+        location = await _locate_group_log(client, group, read_extent)
         reader = _BackwardReader(group, location, limits)
         await reader.run(_now_ms() - window_ms)
         return await reader.result(topics)
@@ -88,14 +92,17 @@ class _LogLocation(NamedTuple):
     partition: int
     start: int
     end: int
+    at_ms: int | None = None
+    """The time when the range was read, if that was earlier than now."""
 
 
-async def _locate_group_log(client: KafkaClient, group: str) -> _LogLocation:
+async def _locate_group_log(client: KafkaClient, group: str, read_extent: ReadExtent | None) -> _LogLocation:
     """Find the partition of `__consumer_offsets` that stores the group, and its offset range."""
-    reader = await PartitionReader.open(client, OFFSETS_TOPIC, read_committed=False)
-    if not reader.partitions:
-        raise unknown_topic(OFFSETS_TOPIC)
+    extent = None if read_extent is None else await read_extent()
+    reader = await open_commit_log(client) if extent is None else extent.reader
     index = partition_of(group, len(reader.partitions))
+    if extent is not None and isinstance(known := extent.ranges.get(index), ReadableRange):
+        return _LogLocation(reader, index, known.offsets.start, known.offsets.stop, extent.at_ms)
     offsets = (await reader.range_of(index)).offsets
     return _LogLocation(reader, index, offsets.start, offsets.stop)
 
@@ -170,8 +177,8 @@ class _BackwardReader:
 
     async def _fetch(self, first: int, max_bytes: int) -> tuple[bytes, Sequence[RecordBatch]]:
         """Fetch the data and batches from offset `first` on, and count the bytes towards the limit."""
-        fetched = await self._location.reader.fetch(
-            self._location.partition, first, min(max_bytes, _FETCH_BYTES)
+        fetched = await fetch_commits(
+            self._location.reader, self._location.partition, first, min(max_bytes, _FETCH_BYTES)
         )
         self._bytes += len(fetched.data)
         if fetched.damage:
@@ -181,7 +188,8 @@ class _BackwardReader:
     async def result(self, topics: Mapping[bytes, str]) -> GroupLog:
         """Return the commits and generations that were read."""
         scan = self._scan
-        read_at = max(_now_ms(), scan.newest_ms)  # The local clock may be behind the brokers' clocks.
+        # The local clock may be behind the brokers' clocks.
+        read_at = max(self._location.at_ms or _now_ms(), scan.newest_ms)
         whole_from = scan.whole_from
         if whole_from is None and scan.position < self._location.end:
             whole_from = read_at

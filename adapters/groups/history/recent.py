@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.shared_log import ReadExtent
 
 RECENT_MS: Final = 15 * 60_000
 """Flink commits only at checkpoints, which can be minutes apart."""
@@ -38,12 +39,14 @@ class CommitRhythm(NamedTuple):
     """The time after which the consumer counts as stopped, unless it commits again."""
 
 
-async def read_recent_log(client: KafkaClient, group: str) -> GroupLog:
+async def read_recent_log(client: KafkaClient, group: str, read_extent: ReadExtent | None = None) -> GroupLog:
     """Read the last minutes of a group's commit log. Failures are part of the result."""
     # Imported lazily, because the record decoders are slow to load and most commands do not need them.
     from ktui.adapters.groups.history.log_reader import ReadLimits, read_log_with
 
-    return await read_log_with(client, group, {}, ReadLimits(_MAX_BYTES, _READ_S), window_ms=RECENT_MS)
+    return await read_log_with(
+        client, group, {}, ReadLimits(_MAX_BYTES, _READ_S), window_ms=RECENT_MS, read_extent=read_extent
+    )
 
 
 def recent_commit_age(log: GroupLog, topics: Collection[str]) -> float | None:

@@ -54,15 +54,17 @@ async def _describe(link: Link, kind: GroupType, names: Sequence[str]) -> GroupD
     return {str(group.group_id): _parse_group(group, _parse_member) for group in response.groups}
 
 
-async def group_operations(link: Link, kind: GroupType, name: str) -> frozenset[AclOperation] | None:
-    """Return the operations that this principal may perform on the group, or None if unreported (before Kafka 2.3)."""
-    response = await _send_describe(link, kind, [name], with_operations=True)
-    group = response.groups[0]
-    return (
-        None
+async def group_operations(
+    link: Link, kind: GroupType, names: Sequence[str]
+) -> dict[str, frozenset[AclOperation] | None]:
+    """Return the operations that this principal may perform on each group, or None if unreported (before Kafka 2.3)."""
+    response = await _send_describe(link, kind, names, with_operations=True)
+    return {
+        group.group_id: None
         if group.error_code
         else decode_authorized_operations(getattr(group, "authorized_operations", OPERATIONS_OMITTED))
-    )
+        for group in response.groups
+    }
 
 
 async def _send_describe(

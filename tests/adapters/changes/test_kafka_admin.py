@@ -17,6 +17,7 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import ApiVersions
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -36,6 +37,7 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     FailureKind,
     NoResponseError,
+    RequestError,
 )
 from ktui.adapters.groups import directory
 from ktui.adapters.groups.model import GroupListing, GroupType
@@ -190,13 +192,13 @@ async def test_per_broker_topic_lookup_skips_unresponsive_brokers(
     topic = topic_with_leaders(1)
 
     async def topic_at(
-        self: KafkaClient, name: str, *, broker: int, timeout_s: float
-    ) -> TopicDescription | None:
+        self: KafkaClient, names: Sequence[str], *, broker: int, timeout_s: float
+    ) -> dict[str, TopicDescription | RequestError]:
         if broker == 1:
             raise NoResponseError("hung")
-        return topic if broker == 2 else None
+        return {"a": topic if broker == 2 else unknown_topic("a")}
 
-    monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
+    monkeypatch.setattr(KafkaClient, "describe_topics", topic_at)
     assert await BrokerAdmin(context.pool).describe_on_brokers("a") == [topic, None]
 
 
@@ -206,12 +208,12 @@ async def test_per_broker_topic_lookup_queries_the_controller_first(
     queried: list[Any] = []
 
     async def topic_at(
-        self: KafkaClient, name: str, *, broker: int, timeout_s: float
-    ) -> TopicDescription | None:
+        self: KafkaClient, names: Sequence[str], *, broker: int, timeout_s: float
+    ) -> dict[str, TopicDescription | RequestError]:
         queried.append(broker)
-        return None
+        return {"a": unknown_topic("a")}
 
-    monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
+    monkeypatch.setattr(KafkaClient, "describe_topics", topic_at)
     monkeypatch.setattr(kafka_admin, "_MAX_BROKERS_CHECKED", 2)
     context.controllers = [3]
     await BrokerAdmin(context.pool).describe_on_brokers("a")
@@ -225,9 +227,11 @@ async def test_group_permissions_are_read_from_the_coordinator(
     async def groups_of(link: Any, broker: int) -> tuple[GroupListing, ...]:
         return (GroupListing("billing", broker, kind, "consumer", "Empty"),) if broker == 2 else ()
 
-    async def operations(link: Any, of: GroupType, name: str) -> frozenset[AclOperation]:
-        assert (link, of, name) == ((2, Lane.GROUPS), kind, "billing")
-        return frozenset({AclOperation.READ})
+    async def operations(
+        link: Any, kind: GroupType, names: Sequence[str]
+    ) -> dict[str, frozenset[AclOperation]]:
+        assert (link, kind, names) == ((2, Lane.GROUPS), GroupType.CLASSIC, ["billing"])
+        return {"billing": frozenset({AclOperation.READ})}
 
     async def no_topic(self: KafkaClient, name: str) -> None:
         return None
@@ -266,11 +270,11 @@ async def test_per_broker_topic_lookup_propagates_an_authorization_error(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def topic_at(
-        self: KafkaClient, name: str, *, broker: int, timeout_s: float
-    ) -> TopicDescription | None:
+        self: KafkaClient, names: Sequence[str], *, broker: int, timeout_s: float
+    ) -> dict[str, TopicDescription | RequestError]:
         raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
 
-    monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
+    monkeypatch.setattr(KafkaClient, "describe_topics", topic_at)
     with pytest.raises(AuthorizationError):
         await BrokerAdmin(context.pool).describe_on_brokers("a")
 

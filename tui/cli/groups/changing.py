@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from functools import partial
 from typing import Any
 
 import click
 
+from ktui.adapters.changes.batch import plan_each
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups.coordinators import (
     may_have_hidden_offsets,
@@ -26,9 +28,10 @@ from ktui.adapters.changes.harms import unmeasured_warnings
 from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui.adapters.changes.user_sources import planned_together
+from ktui.adapters.changes.shared_reads import MAX_CHECK_AGE_S, sharing_reads
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.history.shared_log import remembering_commits
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.change_command import CONFIRMED, is_given, parse_field_values
@@ -102,29 +105,33 @@ async def reset_groups(
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         executor = cluster.operator
-        with planned_together():
-            plans = [await executor.plan(change) for change in changes] if exports or executes else []
-        if exports:
-            _print_planned_offsets(plans, with_notes=not executes)
+        with remembering_groups(), remembering_commits():
+            if not (exports or executes):
+                plans = await plan_each(changes, partial(_show_plan, executor, with_name=len(changes) > 1))
+                print_next_step(executor, plans, then="add --execute to reset the offsets.")
+                return ExitCode.DONE
+            plans = await plan_each(changes, executor.plan)
+            if exports:
+                _print_planned_offsets(plans, with_notes=not executes)
             if not executes:
                 return ExitCode.DONE
-        if executes:
             # The exported CSV must contain only offsets.
             print_result = print_error if exports else print_change_result
             if not executor.is_dry_run and not any(plan.refusals for plan in plans):
                 plans = await confirm_harms(target, plans, confirmed, ["--export"] if exports else [])
-            with remembering_groups():
+            # Without a batch, each group's members and offsets are read just before its own request.
+            with sharing_reads(MAX_CHECK_AGE_S) if len(plans) > 1 else nullcontext():
                 return await _apply_plans(
                     executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
                 )
-        with planned_together():
-            for change in changes:
-                if len(changes) > 1:
-                    print_lines((f"{safe(change.group)}:",))
-                plans.append(await executor.plan(change))
-                print_plan(plans[-1])
-        print_next_step(executor, plans, then="add --execute to reset the offsets.")
-        return ExitCode.DONE
+
+
+async def _show_plan(executor: ChangeExecutor, change: ResetOffsets, *, with_name: bool) -> ChangePlan:
+    if with_name:
+        print_lines((f"{safe(change.group)}:",))
+    plan = await executor.plan(change)
+    print_plan(plan)
+    return plan
 
 
 async def _apply_plans(

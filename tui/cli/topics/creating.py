@@ -1,29 +1,40 @@
-"""The implementation of `ktui topic create`. All topics are planned first, and each is created as a separate change."""
+"""The implementation of `ktui topic create`. All topics are planned first, and then created in batches."""
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping, Sequence
-from contextlib import asynccontextmanager
+import asyncio
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from functools import partial
 from typing import Any, Final
 
+from ktui.adapters.changes.batch import plan_each
 from ktui.adapters.changes.observer import is_unapplied
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation, is_existing_topic_error
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
-from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.joint_creation import creating_together, creation_batches
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster
 from ktui.tui.cli.change_report import current_report
 from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
-from ktui.tui.cli.changes.run_change import execute_change, validate_change
+from ktui.tui.cli.changes.run_change import (
+    execute_change,
+    print_harms,
+    report_lost,
+    report_outcome,
+    validate_change,
+)
 from ktui.tui.cli.changes.several import confirm_harms
 from ktui.tui.cli.context_keys import VALIDATE_ONLY
 from ktui.tui.cli.exits import ExitCode, print_error, run_command
 from ktui.tui.text.sanitise import safe
 
 _OPERATION: Final = CreateTopicOperation()
+
+type _Accepting = Callable[[CreateTopic], AbstractAsyncContextManager[None]]
 
 
 def run_create_command(target: ConnectionConfig, given: Mapping[str, Any]) -> None:
@@ -60,42 +71,106 @@ async def create_topics(
     validates_only: bool,
     confirmed: Sequence[str] = (),
 ) -> int:
-    """Create the topics in turn, and return the exit code.
+    """Create the topics, and return the exit code.
 
-    Nothing is created if one of them cannot be planned, or has a harm that is not confirmed.
+    Nothing is created if one of them cannot be planned, or has a harm that is not confirmed. A later failure ends
+    the command after its batch.
     """
     scope = max(map(_OPERATION.read_scope, changes), key=lambda one: one.topics is None)
     async with open_cluster(target, for_change=True, scope=scope) as cluster:
         await (cluster.snapshot() if scope.topics is None else cluster.wait_until_reachable())
         accepting = partial(_accepting_existing, cluster, is_accepted=if_not_exists)
         plans: list[ChangePlan] = []
-        for change in changes:
+
+        async def plan_or_validate(change: CreateTopic) -> None:
             async with accepting(change):
                 if validates_only:
                     await validate_change(cluster.operator, change)
                 else:
                     plans.append(await cluster.operator.plan(change))
+
+        await plan_each(changes, plan_or_validate)
         if not cluster.operator.is_dry_run and not any(plan.refusals for plan in plans):
             plans = await confirm_harms(
                 target, plans, confirmed, ["--if-not-exists"] if if_not_exists else []
             )
-        codes: list[int] = []
         # A refusal comes first, so that no topic is created before it.
-        remaining = sorted(plans, key=lambda plan: not plan.refusals)
-        while remaining:
-            plan = remaining.pop(0)
-            assert isinstance(plan.change, CreateTopic)
-            try:
-                async with accepting(plan.change):
-                    codes.append(
-                        await execute_change(cluster.operator, plan, confirmed=plan.confirmation.expected)
-                    )
-            except BaseException as error:
-                if remaining:
-                    left = [plan, *remaining] if is_unapplied(error) else remaining
-                    print_error(f"not created: {safe(', '.join(one.name for one in left))}")
+        return await _Creations(cluster, sorted(plans, key=lambda plan: not plan.refusals), accepting).run()
+
+
+class _Creations:
+    """Applies confirmed plans in batches, and reports each topic's outcome in the order of the plans."""
+
+    def __init__(self, cluster: OpenCluster, plans: Sequence[ChangePlan], accepting: _Accepting) -> None:
+        self._executor = cluster.operator
+        self._plans = plans
+        self._accepting = accepting
+        self._codes: list[int] = []
+        self._errors: list[AdapterError] = []
+        self._not_created = dict.fromkeys(plan.name for plan in plans)
+
+    async def run(self) -> int:
+        """Return the exit code. Raises the error of a topic that failed, once its batch has ended."""
+        is_dry_run = self._executor.is_dry_run
+        try:
+            for batch in ([plan] for plan in self._plans) if is_dry_run else creation_batches(self._plans):
+                await (self._create_alone(batch[0]) if len(batch) == 1 else self._create_together(batch))
+                if self._errors:
+                    # An unknown outcome decides the exit code, because a refusal promises that nothing changed.
+                    self._errors.sort(key=is_unapplied)
+                    raise self._errors.pop(0)
+        except BaseException:
+            for error in self._errors:
+                print_error(safe(str(error)))
+            if self._not_created and len(self._plans) > 1:
+                print_error(f"not created: {safe(', '.join(self._not_created))}")
+            raise
+        return max(self._codes, default=ExitCode.DONE)
+
+    async def _create_alone(self, plan: ChangePlan) -> None:
+        async with self._noting_result(plan):
+            self._codes.append(
+                await execute_change(self._executor, plan, confirmed=plan.confirmation.expected)
+            )
+
+    async def _create_together(self, plans: Sequence[ChangePlan]) -> None:
+        for plan in plans:
+            for warning in plan.warnings:
+                print_error(f"note: {safe(warning)}")
+            print_harms(plan)
+        unreported: dict[str, asyncio.Task[ChangeOutcome]] = {}
+        try:
+            async with creating_together(self._executor, plans, report_lost) as tasks:
+                unreported = {plan.name: task for plan, task in zip(plans, tasks, strict=True)}
+                for plan in plans:
+                    async with self._noting_result(plan):
+                        self._codes.append(report_outcome(await unreported.pop(plan.name)))
+        finally:
+            for name, task in unreported.items():  # An interruption has ended these tasks.
+                try:
+                    report_outcome(task.result())
+                except (AdapterError, asyncio.CancelledError) as error:
+                    self._errors += [error] if isinstance(error, AdapterError) else []
+                    if is_unapplied(error):
+                        continue
+                del self._not_created[name]
+
+    @asynccontextmanager
+    async def _noting_result(self, plan: ChangePlan) -> AsyncIterator[None]:
+        """Keep the error with which a topic's change ends, and note whether the topic may have been created."""
+        assert isinstance(plan.change, CreateTopic)
+        is_missing = False
+        try:
+            async with self._accepting(plan.change):
+                yield
+        except BaseException as error:
+            is_missing = is_unapplied(error)
+            if not isinstance(error, AdapterError):
                 raise
-    return max(codes, default=ExitCode.DONE)
+            self._errors.append(error)
+        finally:
+            if not is_missing:
+                del self._not_created[plan.name]
 
 
 @asynccontextmanager

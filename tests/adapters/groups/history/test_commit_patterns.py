@@ -71,7 +71,7 @@ async def test_denied_read_of_the_offsets_topic_is_not_a_failure_to_retry(
 ) -> None:
     requested: list[str] = []
 
-    async def find(_: object, group: str) -> None:
+    async def find(_: object, group: str, read_extent: None) -> None:
         requested.append(group)
         raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic __consumer_offsets")
 
@@ -112,7 +112,7 @@ async def test_failed_read_of_the_offsets_topic_is_retried_after_a_delay(
     now = NOW
     monkeypatch.setattr(habits_module.time, "monotonic", lambda: now)
 
-    async def find(_: object, group: str) -> None:
+    async def find(_: object, group: str, read_extent: None) -> None:
         raise NoResponseError("partition 3 of __consumer_offsets has no leader now")
 
     monkeypatch.setattr(log_reader, "_locate_group_log", find)

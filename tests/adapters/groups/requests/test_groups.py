@@ -86,10 +86,10 @@ async def test_authorized_operations_are_read_for_each_group_type(
     kind: GroupType, api: int, version: int, expected: set[AclOperation] | None
 ) -> None:
     link = scripted(api, version, {"groups": [{"group_id": "a", "authorized_operations": ALLOWED}]})
-    assert await group_operations(link, kind, "a") == expected
+    assert await group_operations(link, kind, ["a"]) == {"a": expected}
     assert getattr(link.sent[0].read(), "include_authorized_operations", True)
     refused = scripted(api, version, {"groups": [{"group_id": "a", "error_code": 30}]})
-    assert await group_operations(refused, kind, "a") is None
+    assert await group_operations(refused, kind, ["a"]) == {"a": None}
 
 
 async def test_list_groups_fails_while_the_coordinator_is_loading() -> None:
