@@ -276,6 +276,22 @@ def test_topic_changes_fail_with_a_quota_error_if_the_controller_mutation_quota_
 
 
 @MODES
+def test_topics_of_a_list_that_exceeds_the_mutation_quota_are_all_created(
+    mode: SandboxMode, tmp_path: Path
+) -> None:
+    with running_sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1)) as sandbox:
+        real = Real.of(sandbox, tmp_path)
+        asyncio.run(set_mutation_quota(sandbox.bootstrap_servers, 2))
+        names = [f"topic-{number}" for number in range(8)]
+        ran = real.ktui("topic", "create", *names, "--partitions", "5")
+        assert (ran.returncode, "Waiting" in ran.stderr) == (0, True), ran.stderr
+        assert ran.stdout.splitlines() == [
+            f"Created {name}: 5 partitions, replication factor 1." for name in names
+        ]
+        assert real.client.metadata().topics >= set(names)
+
+
+@MODES
 def test_dry_run_spares_the_mutation_quota_and_throttled_changes_wait_for_it(
     mode: SandboxMode, tmp_path: Path
 ) -> None:

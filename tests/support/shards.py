@@ -36,7 +36,8 @@ SHARDS: Final = {
     ),
     # Authentication, permissions and tunnels.
     "security": integration(
-        "client_requests docker_page missing_permission permissions security* via zookeeper_authentication"
+        "change_lists client_requests docker_page missing_permission permissions security* via"
+        " zookeeper_authentication"
     ),
     # Each Kafka version that the sandbox has.
     "versions": integration("versions znode_configs zookeeper_routes"),

@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.gate.activity import working_time
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import working_timeout_at
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.client.reader import PartitionReader, ReadableRange
-from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.steps import run_steps
+from ktui.adapters.groups.history.batch_index import BatchIndex
 from ktui.adapters.groups.history.generations import build_generations
 from ktui.adapters.groups.history.log_scan import LogScan
 from ktui.adapters.groups.history.model import GroupLog
@@ -148,42 +147,38 @@ class _BackwardReader:
                 return
             if chunks is None:
                 continue
-            for data, batches in reversed(chunks):
-                await run_steps(scan.take(data, batches))
+            for chunk in reversed(chunks):
+                await run_steps(scan.take(chunk))
             scan.skip_to(first)
             self._bytes_per_offset = max(
                 (self._bytes - before) / (end - first), self._bytes_per_offset / _MAX_RANGE_GROWTH
             )
 
-    async def _fetch_range(
-        self, first: int, end: int, wanted: int
-    ) -> list[tuple[bytes, Sequence[RecordBatch]]] | None:
+    async def _fetch_range(self, first: int, end: int, wanted: int) -> list[BatchIndex] | None:
         """Fetch the batches between two offsets, or return None if the range holds far more than `wanted` bytes."""
         chunks = []
         while first < end:
-            data, batches = await self._fetch(
-                first, int((end - first) * self._bytes_per_offset) + _MIN_FETCH_BYTES
-            )
-            if not batches:
+            chunk = await self._fetch(first, int((end - first) * self._bytes_per_offset) + _MIN_FETCH_BYTES)
+            if not chunk.batches:
                 break
-            chunks.append((data, batches))
-            after = batches[-1].last_offset + 1
-            density = len(data) / (after - first)
+            chunks.append(chunk)
+            after = chunk.batches[-1].last_offset + 1
+            density = len(chunk.data) / (after - first)
             if (end - after) * density > _OVERSHOOT_FACTOR * wanted:
                 self._bytes_per_offset = max(density, _OVERSHOOT_FACTOR * self._bytes_per_offset)
                 return None
             first = after
         return chunks
 
-    async def _fetch(self, first: int, max_bytes: int) -> tuple[bytes, Sequence[RecordBatch]]:
-        """Fetch the data and batches from offset `first` on, and count the bytes towards the limit."""
-        fetched = await fetch_commits(
-            self._location.reader, self._location.partition, first, min(max_bytes, _FETCH_BYTES)
+    async def _fetch(self, first: int, max_bytes: int) -> BatchIndex:
+        """Fetch the batches from offset `first` on, and count their bytes towards the limit."""
+        location = self._location
+        chunk, damage = await fetch_commits(
+            location.reader, location.partition, first, min(max_bytes, _FETCH_BYTES)
         )
-        self._bytes += len(fetched.data)
-        if fetched.damage:
-            self._damage = f"{OFFSETS_TOPIC} {fetched.damage[-1]}"
-        return fetched.data, fetched.batches
+        self._bytes += len(chunk.data)
+        self._damage = damage or self._damage
+        return chunk
 
     async def result(self, topics: Mapping[bytes, str]) -> GroupLog:
         """Return the commits and generations that were read."""

@@ -7,14 +7,16 @@ commit in the meantime.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
+from itertools import pairwise
 from typing import Final
 
 from ktui.adapters.client.batches.compiled_reader import RawRecord, decompress_records, iter_record_chunks
 from ktui.adapters.client.batches.markers import is_commit_marker
-from ktui.adapters.client.batches.record_batch import LEGACY, RecordBatch
+from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.groups.history.batch_index import BatchIndex, is_compacted
 from ktui.adapters.groups.history.commits import CommitColumns, Commits, decode_commit_key, read_commit
 from ktui.adapters.groups.history.generations import GroupMetadataRecord
 
@@ -66,14 +68,17 @@ class LogScan:
                 pace.restart()
         return found
 
-    def take(self, data: bytes, batches: Sequence[RecordBatch]) -> Steps[None]:
-        """Scan the batches that are below `position`. `batches` must be in log order."""
+    def take(self, index: BatchIndex) -> Steps[None]:
+        """Scan the batches that are below `position`."""
         pace = StepTimer()
-        for batch in reversed(batches):
-            if batch.base_offset >= self._next:
-                continue
+        data = index.data
+        positions = index.positions(self._encoded_name, self._next)
+        for previous, position in pairwise(positions[:1] + positions):
+            batch = index.batches[position]
+            if previous > position + 1:  # The skipped batches have no gap.
+                self._next = batch.last_offset + 1
             self._check_gap(batch)
-            self.newest_ms = max(self.newest_ms, batch.max_timestamp)
+            self.newest_ms = max(self.newest_ms, index.newest_ms[position])
             self._next = batch.base_offset
             if batch.is_control:
                 self._scan_marker(data, batch)
@@ -93,9 +98,8 @@ class LogScan:
         """Extend the complete part of the log to include this batch, or note that compaction has left a gap."""
         if self._has_gap:
             return
-        count = 1 if batch.records == LEGACY and not batch.codec else batch.records
         is_next = batch.last_offset + 1 == self._next
-        self._has_gap = not is_next or count != batch.last_offset - batch.base_offset + 1
+        self._has_gap = not is_next or is_compacted(batch)
         if not self._has_gap:
             self.whole_offset = batch.base_offset
             self.whole_from = batch.max_timestamp

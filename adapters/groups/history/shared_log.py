@@ -10,11 +10,11 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.timeouts import network_timeout
-from ktui.adapters.client.fetching.record_set import RecordSet
 from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.reader import PartitionReader, ReadableRange
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.history.batch_index import BatchIndex
 
 _MAX_BYTES: Final = 32 << 20
 _EXTENT_TIMEOUT_S: Final = 0.5
@@ -53,8 +53,8 @@ async def read_log_extent(client: KafkaClient) -> LogExtent:
 
 class _Fetched:
     def __init__(self) -> None:
-        self.by_position: dict[tuple[int, int], RecordSet] = {}
-        """The record sets by partition and requested offset, oldest first."""
+        self.by_position: dict[tuple[int, int], BatchIndex] = {}
+        """The responses by partition and requested offset, oldest first."""
         self.size = 0
 
 
@@ -71,16 +71,24 @@ def remembering_commits() -> Iterator[None]:
         _FETCHED.reset(token)
 
 
-async def fetch_commits(reader: PartitionReader, partition: int, offset: int, max_bytes: int) -> RecordSet:
-    """Fetch from the commit log. A remembered record set can end before the log does, as any response can."""
+async def fetch_commits(
+    reader: PartitionReader, partition: int, offset: int, max_bytes: int
+) -> tuple[BatchIndex, str | None]:
+    """Fetch from the commit log, and return the batches and the last damage among them, if any.
+
+    Remembered batches can end before the log does, as any response can.
+    """
     known = _FETCHED.get()
     position = (partition, offset)
     if known is not None and position in known.by_position:
-        return known.by_position[position]
+        return known.by_position[position], None
     fetched = await reader.fetch(partition, offset, max_bytes)
-    if known is not None and fetched.batches and not fetched.damage and position not in known.by_position:
-        known.by_position[position] = fetched
-        known.size += len(fetched.data)
+    index = BatchIndex(fetched.data, fetched.batches)
+    if fetched.damage:
+        return index, f"{OFFSETS_TOPIC} {fetched.damage[-1]}"
+    if known is not None and index.batches and position not in known.by_position:
+        known.by_position[position] = index
+        known.size += len(index.data)
         while known.size > _MAX_BYTES:
             known.size -= len(known.by_position.pop(next(iter(known.by_position))).data)
-    return fetched
+    return index, None

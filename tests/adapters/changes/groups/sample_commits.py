@@ -23,13 +23,15 @@ def log_commits(
     (log,) = cluster.create(OFFSETS_TOPIC)
     for age_s in ages_s:
         at_ms = int(time.time() * 1000) - age_s * 1000
-        name = struct.pack(">h", 1) + _string(group) + _string(key[0]) + struct.pack(">i", key[1])
-        value = (
-            struct.pack(">hqi", 3, cluster.groups[group][key], -1)
-            + _string(metadata)
-            + struct.pack(">q", at_ms)
-        )
-        log.append([(name, value)], timestamp=at_ms)
+        append_commit(log, group, key, cluster.groups[group][key], at_ms, metadata)
+
+
+def append_commit(
+    log: Any, group: str, key: TopicPartition, offset: int, at_ms: int, metadata: str = ""
+) -> None:
+    name = struct.pack(">h", 1) + _string(group) + _string(key[0]) + struct.pack(">i", key[1])
+    value = struct.pack(">hqi", 3, offset, -1) + _string(metadata) + struct.pack(">q", at_ms)
+    log.append([(name, value)], timestamp=at_ms)
 
 
 def _string(text: str) -> bytes:

@@ -9,6 +9,7 @@ import pytest
 from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.history.batch_index import BatchIndex
 from ktui.adapters.groups.history.commits import Commit, Commits
 from ktui.adapters.groups.history.log_scan import LogScan
 from ktui.adapters.groups.history.offsets_topic import partition_of
@@ -42,7 +43,7 @@ def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[Topi
     walked = parse_batches(data, 0, len(data))
     step = -(-len(walked) // pieces)
     for first in reversed(range(0, len(walked), step)):
-        run_steps_sync(scan.take(data, walked[first : first + step + 1]))
+        run_steps_sync(scan.take(BatchIndex(data, walked[first : first + step + 1])))
     return scan, run_steps_sync(scan.commits())
 
 

@@ -1,0 +1,191 @@
+"""The changes of a list share requests, but each keeps its own checks, outcome and audit lines."""
+
+import asyncio
+import time
+from collections import Counter
+from contextlib import asynccontextmanager
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.errors import AuthorizationError, GuardError, RequestError
+from ktui.adapters.common.running_work import take_interruptions
+from ktui.tui.cli.groups import changing
+from ktui.tui.cli.topics import creating
+from tests.adapters.changes.audit_lines import audit_lines
+from tests.adapters.changes.groups.sample_commits import append_commit
+from tests.adapters.changes.operations.group_stage import MEMBER
+from tests.support.clusters.simulated.cluster import SimulatedCluster
+
+pytestmark = pytest.mark.slow
+
+ORDERS = ("orders", 0)
+
+
+@pytest.fixture
+def paths(tmp_path):
+    return ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+
+
+@pytest.fixture
+def kafka(monkeypatch, paths):
+    kafka = SimulatedCluster()
+    executor = ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths)
+
+    @asynccontextmanager
+    async def open_cluster(*_, **__):
+        yield SimpleNamespace(operator=executor, wait_until_reachable=AsyncMock())
+
+    for module in (changing, creating):
+        monkeypatch.setattr(module, "open_cluster", open_cluster)
+    return kafka
+
+
+def counts(kafka):
+    return Counter(api for api, _ in kafka.requests)
+
+
+def outcomes(paths):
+    return {line["subject"]["names"][0]: line["outcome"] for line in audit_lines(paths) if "outcome" in line}
+
+
+def numbered(count):
+    return [f"n{number}" for number in range(count)]
+
+
+def create(names, *, partitions=1, if_not_exists=False):
+    changes = [CreateTopic(name, partitions, 1) for name in names]
+    return creating.create_topics(
+        ConnectionConfig(), changes, if_not_exists=if_not_exists, validates_only=False
+    )
+
+
+def after_planning(monkeypatch, module, action):
+    async def confirm_harms(target, plans, *_):
+        await action()
+        return plans
+
+    monkeypatch.setattr(module, "confirm_harms", confirm_harms)
+
+
+async def test_fifty_topics_share_their_requests_but_not_their_outcomes(kafka, paths, capsys):
+    names = numbered(50)
+    assert await create(names) == 0
+    assert counts(kafka)[ApiKey.CREATE_TOPICS] == 1
+    assert len(kafka.requests) <= 30, counts(kafka)
+    assert capsys.readouterr().out.splitlines() == [
+        f"Created {name}: 1 partition, replication factor 1." for name in names
+    ]
+    assert outcomes(paths) == dict.fromkeys(names, "done")
+
+
+async def test_large_topics_do_not_share_a_request(kafka):
+    assert await create("abc", partitions=200) == 0
+    assert counts(kafka)[ApiKey.CREATE_TOPICS] == 2
+
+
+async def test_topic_that_appears_after_the_plan_is_not_sent_and_ends_the_list_after_its_batch(
+    kafka, paths, monkeypatch, capsys
+):
+    after_planning(monkeypatch, creating, AsyncMock(side_effect=lambda: kafka.create("n1")))
+    with pytest.raises(RequestError, match="n1 already exists"):
+        await create(numbered(52))
+    assert outcomes(paths) == dict.fromkeys(numbered(50), "done") | {"n1": "refused by a guard"}
+    assert capsys.readouterr().err.endswith("ktui: not created: n1, n50, n51\n")
+
+
+async def test_existing_topics_are_accepted_on_request(kafka, paths, monkeypatch):
+    kafka.create("a")
+    after_planning(monkeypatch, creating, AsyncMock(side_effect=lambda: kafka.create("b")))
+    assert await create("abcd", if_not_exists=True) == 0
+    assert outcomes(paths) == {"b": "refused by a guard", "c": "done", "d": "done"}
+
+
+async def test_throttled_topics_are_checked_again_and_resent_in_turn(kafka, paths):
+    kafka.reject_next(ApiKey.CREATE_TOPICS, *[ErrorCode.THROTTLING_QUOTA_EXCEEDED] * 2)
+    asyncio.get_running_loop().call_later(0.5, kafka.create, "b")
+    with pytest.raises(RequestError, match="b already exists"):
+        await create("abc")
+    assert outcomes(paths) == {"a": "done", "b": "refused", "c": "done"}
+    assert counts(kafka)[ApiKey.CREATE_TOPICS] == 4
+
+
+async def test_interruption_leaves_each_sent_topic_unknown(kafka, paths, monkeypatch, capsys):
+    async def interrupt(*_, **__):
+        command.cancel()
+        await asyncio.Event().wait()
+
+    monkeypatch.setattr(kafka.admin, "create_all", interrupt)
+    command = asyncio.create_task(create(numbered(51)))
+    with pytest.raises(asyncio.CancelledError):
+        await command
+    assert len(take_interruptions()) == 50
+    assert outcomes(paths) == dict.fromkeys(numbered(50), "unknown")
+    assert capsys.readouterr().err.endswith("ktui: not created: n50\n")
+
+
+def with_groups(kafka, names):
+    """Create groups that have each committed once, 20 seconds ago, and return the log of their commits."""
+    kafka.create("orders")[0].append_at(*[1_000] * 10)
+    (log,) = kafka.create(OFFSETS_TOPIC)
+    for name in names:
+        kafka.groups[name] = {ORDERS: 5}
+        append_commit(log, name, ORDERS, 5, int(time.time() * 1000) - 20_000)
+    return log
+
+
+def reset(names):
+    changes = [ResetOffsets(name, ResetTarget.EARLIEST) for name in names]
+    return changing.reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
+
+
+async def test_reset_takes_at_most_six_requests_for_each_group(kafka, paths, monkeypatch):
+    names = numbered(60)
+    with_groups(kafka, names)
+    after_planning(monkeypatch, changing, lambda: asyncio.sleep(3))  # The harms are measured again.
+    assert await reset(names) == 0
+    assert len(kafka.requests) <= 6 * len(names), counts(kafka)
+    assert counts(kafka)[ApiKey.FETCH] == 3  # The commit log, and the next record of each batch.
+    assert outcomes(paths) == dict.fromkeys(names, "done")
+
+
+async def test_group_that_gains_a_member_during_the_list_is_not_sent(kafka, paths):
+    with_groups(kafka, "abc")
+    kafka.on_change = lambda: kafka.members.update(b=[MEMBER])
+    with pytest.raises(RequestError, match="b was not changed: the group has 1 active member"):
+        await reset("abc")
+    assert outcomes(paths) == {"a": "done", "b": "refused by a guard"}
+    assert counts(kafka)[ApiKey.OFFSET_COMMIT] == 1
+
+
+async def test_commits_after_the_plan_are_found_behind_the_remembered_log(kafka, paths, monkeypatch):
+    log = with_groups(kafka, "ab")
+
+    async def commit_regularly():
+        await asyncio.sleep(3)
+        for age_ms in (4_000, 2_000, 0):
+            append_commit(log, "b", ORDERS, 5, int(time.time() * 1000) - age_ms)
+
+    after_planning(monkeypatch, changing, commit_regularly)
+    with pytest.raises(GuardError, match=r"a harm has appeared\. b has no members, but commits"):
+        await reset("ab")
+    assert outcomes(paths) == {"a": "done", "b": "refused by a guard"}
+
+
+async def test_each_group_of_a_batch_has_its_own_permissions(kafka):
+    names = numbered(12)
+    with_groups(kafka, names)
+    kafka.granted[ResourceKind.GROUP, "n11"] = frozenset({AclOperation.DESCRIBE})
+    with pytest.raises(AuthorizationError, match="n11"):
+        await reset(names)
+    assert counts(kafka)[ApiKey.OFFSET_COMMIT] == 0
