@@ -45,9 +45,7 @@ def requests_of(secured: Secured, *words: str) -> Counter[str]:
         command = [sys.executable, "-m", "ktui", *words, "-b", link.route(secured.at(PLAINTEXT))]
         ran = run_command(command, env=secured.env, timeout=SERVER_PATIENCE_S)
         assert ran.returncode == 0, ran.stderr
-        counts = Counter(each.api for each in link.exchanges if each.api != "TCP")
-    print(counts.total(), counts)
-    return counts
+        return Counter(each.api for each in link.exchanges if each.api != "TCP")
 
 
 def states(output: str) -> dict[str, str | None]:

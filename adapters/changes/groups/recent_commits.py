@@ -28,7 +28,6 @@ from ktui.adapters.groups.history.shared_log import ReadExtent, read_log_extent
 from ktui.adapters.topic_users.mirrors import GroupCheckpoints
 from ktui.adapters.topic_users.model import Check
 from ktui.adapters.topic_users.search import UserSearch
-from ktui.adapters.topic_users.sources import UserSources
 from ktui.frozen import frozen
 
 _TIMEOUT_S: Final = 6.0
@@ -113,17 +112,14 @@ async def _read_checkpoints(
 ) -> tuple[GroupCheckpoints | None, tuple[str, ...]]:
     """Return the group's checkpoints on these topics, and a warning if there may be others."""
 
-    async def create_sources() -> UserSources:
-        return user_sources(admin)
+    async def search_checkpoints() -> UserSearch:
+        search = UserSearch(
+            user_sources(admin), {}, (Check.MIRROR_MAKER,), mirror_logs=(MirrorLog.CHECKPOINTS,)
+        )
+        await search.run((), within_s=optional_timeout_s())
+        return search
 
-    # The sources keep the names of all topics, which each check would otherwise download again.
-    search = UserSearch(
-        await shared("user sources", create_sources),
-        {},
-        (Check.MIRROR_MAKER,),
-        mirror_logs=(MirrorLog.CHECKPOINTS,),
-    )
-    await search.run((), within_s=optional_timeout_s())
+    search = await shared("checkpoints", search_checkpoints)
     return search.mirrors.checkpoints_of(group, topics), tuple(
         gap_warnings(search.gaps(), Check.MIRROR_MAKER)
     )
