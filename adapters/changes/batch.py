@@ -18,7 +18,7 @@ from ktui.adapters.changes.harms import found_harms, harm_confirmation
 from ktui.adapters.changes.operation import Operation, ReportProgress
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
 from ktui.adapters.changes.registry import operation_for
-from ktui.adapters.changes.shared_reads import MAX_PLAN_AGE_S, sharing_reads
+from ktui.adapters.changes.shared_reads import MAX_PLAN_AGE_S, read_together, sharing_reads
 from ktui.adapters.changes.user_sources import planned_together
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError
 from ktui.adapters.common.running_work import track
@@ -159,9 +159,8 @@ async def plan_each[C: Change, T](changes: Sequence[C], plan: Callable[[C], Awai
     with planned_together():
         for batch in batched(changes, MAX_BATCH_SIZE, strict=False):
             subjects = [operation_for(change).subject(change) for change in batch]
-            names = dict.fromkeys(name for subject in subjects for name in subject.names)
-            sharing = sharing_reads(MAX_PLAN_AGE_S, ChangeSubject(subjects[0].kind, tuple(names)))
-            with sharing if len(changes) > 1 else nullcontext():
+            with sharing_reads(MAX_PLAN_AGE_S) if len(changes) > 1 else nullcontext():
+                read_together(subjects[0].kind, (name for subject in subjects for name in subject.names))
                 results += [await plan(change) for change in batch]
     return results
 

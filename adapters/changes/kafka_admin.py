@@ -134,12 +134,17 @@ class BrokerAdmin:
 
     async def topic(self, name: str) -> TopicDescription | None:
         """Describe a topic, or return None if it does not exist."""
-        if batch := batch_of(SubjectKind.TOPIC, name):
-            return topic_or_none((await self._describe(batch))[name])
+        if batch_of(SubjectKind.TOPIC, name):
+            return topic_or_none((await self._describe([name]))[name])
         return await shared(("topic", name), partial(self.client.describe_topic, name))
 
     async def _describe(self, names: Sequence[str]) -> Mapping[str, TopicDescription | RequestError]:
-        return await shared(("topics", *names), partial(self.client.describe_topics, names))
+        """Describe the topics. Those that belong to a batch are described with it."""
+        alone = tuple(name for name in names if not batch_of(SubjectKind.TOPIC, name))
+        described: dict[str, TopicDescription | RequestError] = {}
+        for batch in dict.fromkeys(batch_of(SubjectKind.TOPIC, name) or alone for name in names):
+            described |= await shared(("topics", *batch), partial(self.client.describe_topics, batch))
+        return {name: described[name] for name in names}
 
     async def describe_topics(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         """Describe several topics, omitting those that could not be described."""

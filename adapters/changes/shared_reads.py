@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Hashable, Iterator
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
+from itertools import batched
 from typing import Any, Final, NamedTuple, cast
 
-from ktui.adapters.changes.change import ChangeSubject, SubjectKind
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 
 MAX_PLAN_AGE_S: Final = 10.0
@@ -26,9 +28,9 @@ class _Result(NamedTuple):
 
 
 class _SharedReads:
-    def __init__(self, max_age_s: float, batch: ChangeSubject | None) -> None:
+    def __init__(self, max_age_s: float) -> None:
         self.max_age_s = max_age_s
-        self.batch = batch
+        self.batches: dict[tuple[SubjectKind, str], tuple[str, ...]] = {}
         self.started_at_s = time.monotonic()
         self.results: dict[Hashable, _Result] = {}
         self.locks: defaultdict[Hashable, asyncio.Lock] = defaultdict(asyncio.Lock)
@@ -38,9 +40,9 @@ _READS: ContextVar[_SharedReads | None] = ContextVar("_READS", default=None)
 
 
 @contextmanager
-def sharing_reads(max_age_s: float, batch: ChangeSubject | None = None) -> Iterator[None]:
-    """Share the reads in the block, which must be for one cluster. The resources of `batch` are read together."""
-    token = _READS.set(_SharedReads(max_age_s, batch))
+def sharing_reads(max_age_s: float) -> Iterator[None]:
+    """Share the reads in the block, which must be for one cluster."""
+    token = _READS.set(_SharedReads(max_age_s))
     try:
         yield
     finally:
@@ -75,11 +77,18 @@ def is_sharing_reads() -> bool:
     return _READS.get() is not None
 
 
+def read_together(kind: SubjectKind, names: Iterable[str]) -> None:
+    """Put resources that will be needed soon into batches, so that a shared read of one covers its whole batch."""
+    if (reads := _READS.get()) is not None:
+        new = dict.fromkeys(name for name in names if (kind, name) not in reads.batches)
+        for batch in batched(new, TOPICS_PER_BATCH, strict=False):
+            reads.batches |= {(kind, name): batch for name in batch}
+
+
 def batch_of(kind: SubjectKind, name: str) -> tuple[str, ...]:
     """Return the names that are read together with this one, including itself, or () if it is in no batch."""
     reads = _READS.get()
-    batch = None if reads is None else reads.batch
-    return batch.names if batch is not None and batch.kind is kind and name in batch.names else ()
+    return () if reads is None else reads.batches.get((kind, name), ())
 
 
 def oldest_read_s() -> float:

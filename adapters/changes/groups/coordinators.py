@@ -9,10 +9,11 @@ from difflib import get_close_matches
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.known_groups import batch_with_group, known_group, remember_groups
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.changes.shared_reads import shared
+from ktui.adapters.changes.shared_reads import read_together, shared
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.link import Link
@@ -197,9 +198,13 @@ async def _read_with_batch(admin: BrokerAdmin, listed: GroupListing) -> GroupRep
 
     async def read() -> Mapping[str, GroupReport]:
         try:
-            return await read_from_coordinator(admin, listed, partial(read_groups, groups=batch))
+            reports = await read_from_coordinator(admin, listed, partial(read_groups, groups=batch))
         except RequestError:  # The error may be about any of the groups.
             return {}
+        read_together(
+            SubjectKind.TOPIC, (topic for one in reports.values() for topic, _ in one.offsets or ())
+        )
+        return reports
 
     report = (await shared(("groups", *(one.name for one in batch)), read)).get(listed.name)
     return None if report is None or report.seen is None or report.offsets is None else report

@@ -1,20 +1,23 @@
-"""Reads records from partition leaders to plan an offset reset."""
+"""Reads offsets and records from partition leaders to plan an offset reset."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import tzinfo
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.concurrent_reads import best_effort_each
 from ktui.adapters.changes.groups.coordinators import format_group_partition
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN
-from ktui.adapters.changes.shared_reads import shared
+from ktui.adapters.changes.shared_reads import batch_of, shared
+from ktui.adapters.client.client import all_values, known_values
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import PartitionReader
-from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.request_errors import kafka_error
@@ -29,6 +32,30 @@ _MAX_KEY_LENGTH: Final = 40
 _FETCH_BYTES: Final = 1 << 16
 _MAX_READS: Final = 50
 """The search for the next record ends after this many responses that hold only aborted records."""
+
+
+async def read_offset_ranges(
+    admin: BrokerAdmin,
+    keys: Sequence[TopicPartition],
+    topics: Mapping[str, TopicDescription],
+    committed: Mapping[TopicPartition, int],
+) -> dict[TopicPartition, OffsetRange]:
+    """Return the offset range of each partition, if possible from its topic's batch. Raises AdapterError."""
+    ranges: dict[TopicPartition, OffsetRange] = {}
+    for batch in filter(None, dict.fromkeys(batch_of(SubjectKind.TOPIC, name) for name in topics)):
+        ranges |= await shared(("ranges", *batch), partial(_read_ranges_of_topics, admin, batch))
+    # A group that has only just stopped can be past the end that was read for an earlier group.
+    if missing := [key for key in keys if key not in ranges or ranges[key].end < committed.get(key, 0)]:
+        ranges |= all_values(await admin.client.offset_ranges(missing, LeaderMap(topics.values())))
+    return {key: ranges[key] for key in keys}
+
+
+async def _read_ranges_of_topics(
+    admin: BrokerAdmin, names: Sequence[str]
+) -> Mapping[TopicPartition, OffsetRange]:
+    topics = (await admin.describe_topics(names)).values()
+    keys = [(topic.name, one.index) for topic in topics for one in topic.partitions if one.leader >= 0]
+    return known_values(await admin.client.offset_ranges(keys, LeaderMap(topics)))
 
 
 async def read_next_record(

@@ -23,6 +23,7 @@ from ktui.adapters.changes.groups.offsets_file import read_offsets
 from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
 from ktui.adapters.changes.groups.partition_reads import (
     preview_next_records,
+    read_offset_ranges,
     record_to_skip,
     summarize_record,
 )
@@ -55,15 +56,14 @@ from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.shared_reads import shared
 from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
-from ktui.adapters.client.client import all_values, known_values
+from ktui.adapters.client.client import known_values
 from ktui.adapters.client.confirmation.topics import doubt_warnings, undisputed
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted, first_few
@@ -451,12 +451,7 @@ async def _compute_target_offsets(
 ) -> _TargetOffsets:
     """Compute the new offset of each partition, clamped to the partition's valid range."""
     client = admin.client
-    leaders = LeaderMap(topics.values())
-
-    async def read_ranges() -> Mapping[TopicPartition, OffsetRange]:
-        return all_values(await client.offset_ranges(keys, leaders))
-
-    ranges = await shared(("ranges", *keys), read_ranges)
+    ranges = await read_offset_ranges(admin, keys, topics, state.offsets)
     first = {key: ranges[key].first for key in keys}
     end = {key: ranges[key].end for key in keys}
     offsets, warnings = await _current_offsets(admin, change, state, end)

@@ -8,8 +8,8 @@ from contextlib import asynccontextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.changes.change import ChangeSubject
-from ktui.adapters.changes.shared_reads import MAX_CHECK_AGE_S, sharing_reads
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.shared_reads import MAX_CHECK_AGE_S, read_together, sharing_reads
 from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.common.concurrency import shielded
 
@@ -80,7 +80,8 @@ def creation_batches(plans: Sequence[ChangePlan]) -> Iterator[list[ChangePlan]]:
         is_full = len(batch) == TOPICS_PER_BATCH or total + partitions > _PARTITIONS_PER_REQUEST
         if batch and (is_full or plan.refusals or batch[-1].refusals):
             yield batch
-            batch, total = [], 0
+            batch = []
+            total = 0
         batch.append(plan)
         total += partitions
     if batch:
@@ -102,7 +103,8 @@ async def creating_together(
         finally:
             joint.leave(plan.name)
 
-    with sharing_reads(MAX_CHECK_AGE_S, ChangeSubject.topics(*names)):
+    with sharing_reads(MAX_CHECK_AGE_S):
+        read_together(SubjectKind.TOPIC, names)
         tasks = [asyncio.create_task(apply(plan)) for plan in plans]
     try:
         yield tasks

@@ -10,6 +10,7 @@ from typing import Any
 import click
 
 from ktui.adapters.changes.batch import plan_each
+from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups.coordinators import (
     may_have_hidden_offsets,
@@ -28,7 +29,7 @@ from ktui.adapters.changes.harms import unmeasured_warnings
 from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui.adapters.changes.shared_reads import MAX_CHECK_AGE_S, sharing_reads
+from ktui.adapters.changes.shared_reads import MAX_CHECK_AGE_S, read_together, sharing_reads
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.history.shared_log import remembering_commits
@@ -119,8 +120,11 @@ async def reset_groups(
             print_result = print_error if exports else print_change_result
             if not executor.is_dry_run and not any(plan.refusals for plan in plans):
                 plans = await confirm_harms(target, plans, confirmed, ["--export"] if exports else [])
-            # Without a batch, each group's members and offsets are read just before its own request.
             with sharing_reads(MAX_CHECK_AGE_S) if len(plans) > 1 else nullcontext():
+                # The groups are in no batch, so that each is checked for members just before its own request.
+                read_together(
+                    SubjectKind.TOPIC, (name for plan in plans for name in plan.operation.topics(plan.change))
+                )
                 return await _apply_plans(
                     executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
                 )

@@ -144,8 +144,8 @@ def with_groups(kafka, names):
     return log
 
 
-def reset(names):
-    changes = [ResetOffsets(name, ResetTarget.EARLIEST) for name in names]
+def reset(names, target=ResetTarget.EARLIEST):
+    changes = [ResetOffsets(name, target) for name in names]
     return changing.reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
 
 
@@ -188,4 +188,43 @@ async def test_each_group_of_a_batch_has_its_own_permissions(kafka):
     kafka.granted[ResourceKind.GROUP, "n11"] = frozenset({AclOperation.DESCRIBE})
     with pytest.raises(AuthorizationError, match="n11"):
         await reset(names)
+    assert counts(kafka)[ApiKey.OFFSET_COMMIT] == 0
+
+
+async def test_groups_with_different_topics_share_the_reads_of_those_topics(kafka):
+    names = numbered(40)
+    with_groups(kafka, ())
+    for size, name in enumerate(names, 2):
+        kafka.create(name)[0].append_at(*[1_000] * size)
+        kafka.groups[name] = {(name, 0): 1}
+    assert await reset(names, ResetTarget.LATEST) == 0
+    assert [kafka.groups[name][name, 0] for name in names] == list(range(2, 42))
+    assert len(kafka.requests) <= 6 * len(names), counts(kafka)
+
+
+async def test_reset_to_latest_never_rewinds_to_an_end_that_was_read_for_another_group(kafka):
+    with_groups(kafka, "ab")
+    kafka.groups["b"] = {ORDERS: 12}
+    read_ranges = kafka.admin.client.offset_ranges
+
+    async def read_and_produce(keys, *args):
+        ranges = await read_ranges(keys, *args)
+        if ORDERS in ranges and ranges[ORDERS].end == 10:
+            kafka.topics["orders"][0].append_at(*[1_000] * 5)
+        return ranges
+
+    kafka.admin.client.offset_ranges = read_and_produce
+    assert await reset("ab", ResetTarget.LATEST) == 0
+    assert [kafka.groups[name][ORDERS] for name in "ab"] == [10, 15]
+
+
+async def test_topic_that_is_recreated_after_the_plans_stops_the_resets(kafka, monkeypatch):
+    with_groups(kafka, "ab")
+
+    async def recreate():
+        kafka.put("orders", ((1,),), topic_id=bytes(range(100, 116)))
+
+    after_planning(monkeypatch, changing, recreate)
+    with pytest.raises(RequestError, match="recreated"):
+        await reset("ab")
     assert counts(kafka)[ApiKey.OFFSET_COMMIT] == 0
