@@ -12,9 +12,10 @@ from itertools import batched
 from typing import Any, Final, NamedTuple, cast
 
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 
+_NAMES_PER_READ: Final = 50
+"""Few enough that several brokers still confirm the metadata of every topic."""
 MAX_PLAN_AGE_S: Final = 10.0
 """How long one read serves plans, which are checked again before they are applied."""
 MAX_CHECK_AGE_S: Final = 1.0
@@ -81,7 +82,7 @@ def read_together(kind: SubjectKind, names: Iterable[str]) -> None:
     """Put resources that will be needed soon into batches, so that a shared read of one covers its whole batch."""
     if (reads := _READS.get()) is not None:
         new = dict.fromkeys(name for name in names if (kind, name) not in reads.batches)
-        for batch in batched(new, TOPICS_PER_BATCH, strict=False):
+        for batch in batched(new, _NAMES_PER_READ, strict=False):
             reads.batches |= {(kind, name): batch for name in batch}
 
 

@@ -13,6 +13,7 @@ from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, Permis
 from ktui.adapters.changes.configs.new_topic import harmful_configs, new_topic_harms
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.harms import HarmCheck
+from ktui.adapters.changes.joint_creation import JOINT_CREATION
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operation import ApplyContext, ChangeFollower, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -32,7 +33,6 @@ from ktui.adapters.changes.topics.create_fields import (
     find_name_collision,
     topic_from_values,
 )
-from ktui.adapters.changes.topics.joint_creation import JOINT_CREATION
 from ktui.adapters.changes.topics.warnings import (
     brokers_with_verb,
     create_warnings,

@@ -9,12 +9,12 @@ from functools import partial
 from typing import Any, Final
 
 from ktui.adapters.changes.batch import plan_each
+from ktui.adapters.changes.creation_batches import creating_together, creation_batches
 from ktui.adapters.changes.observer import is_unapplied
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation, is_existing_topic_error
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 from ktui.adapters.changes.topic_spec import CreateTopic
-from ktui.adapters.changes.topics.joint_creation import creating_together, creation_batches
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster
