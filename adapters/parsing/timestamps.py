@@ -13,7 +13,6 @@ from functools import cache, lru_cache
 from time import time as time_now
 from typing import Final
 
-from ktui.adapters.common.columns import map_distinct
 from ktui.adapters.parsing.durations import (
     NotADurationError,
     collapse_whitespace,
@@ -100,7 +99,9 @@ def iso_utc(at_ms: int) -> str:
 def iso_columns(times: Sequence[int]) -> tuple[list[str], list[str]]:
     """Return the two halves of each `iso_utc`, without a Python call for each timestamp."""
     fractions = _iso_fractions()
-    return map_distinct(_iso_second, [at // 1000 for at in times]), [fractions[at % 1000] for at in times]
+    seconds = [at // 1000 for at in times]
+    starts = {second: _iso_second(second) for second in set(seconds)}
+    return list(map(starts.__getitem__, seconds)), [fractions[at % 1000] for at in times]
 
 
 @cache
