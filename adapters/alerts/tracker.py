@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple
 from uuid import uuid4
 
+from ktui.adapters.alerts.episodes import Episodes
 from ktui.adapters.alerts.model import Alert, Observation
 from ktui.adapters.common.formats import plural
 from ktui.adapters.problems.model import ProblemKind, Severity
@@ -30,6 +31,8 @@ FORGET_S: Final = 900.0
 """A cause that has no alert yet starts a new pending period after it has been absent for this long."""
 MAX_ALERTS_PER_KIND: Final = 50
 """The limit of alerts per kind and severity for groups and connectors. One summary alert covers the rest."""
+_DROPS: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED, ProblemKind.BROKER_CUT_OFF)
+"""The kinds whose episodes outlast an alert. A broker in a crash loop can stay up for minutes."""
 _SUMMARY: Final = " summary"
 """The suffix that turns a kind into the cause name of its summary alert. No problem has such a key."""
 
@@ -108,6 +111,7 @@ class AlertTracker:
         """The time since which each cause with a critical alert is known to be only a warning."""
         self._critical: dict[str, tuple[float, float]] = {}
         """How long each cause with a `critical_hold_s` has been critical in total, and when it last was."""
+        self._episodes: dict[str, Episodes] = {}
         self._restored: set[str] = set()
         """The causes that were active when the previous process stopped, and that have not been evaluated since."""
         self._firing: Counter[tuple[str, Severity]] = Counter()
@@ -178,6 +182,8 @@ class AlertTracker:
             cause.recovered_from = shifted(cause.recovered_from)
             cause.absent_from = shifted(cause.absent_from)
             self.is_changed = True
+        for episodes in self._episodes.values():
+            episodes.ended_at = shifted(episodes.ended_at)
         self._steady = {name: (severity, at + step_s) for name, (severity, at) in self._steady.items()}
         self._warning_since = {name: at + step_s for name, at in self._warning_since.items()}
         self._critical = {name: (total_s, at + step_s) for name, (total_s, at) in self._critical.items()}
@@ -216,10 +222,15 @@ class AlertTracker:
             self.receipts.append(receipt)
 
     def _forget_absent(self, now: float) -> None:
-        """Drop the pending causes that have been absent for `FORGET_S` or longer."""
+        """Drop the pending causes that have been absent for `FORGET_S` or longer, and old episodes."""
         for name, cause in list(self._causes.items()):
             if cause.is_pending and cause.absent_from is not None and now - cause.absent_from >= FORGET_S:
                 self._drop(name)
+        self._episodes = {
+            name: each
+            for name, each in self._episodes.items()
+            if name in self._causes or not each.is_over(now)
+        }
 
     def _causes_over_limit(self) -> Mapping[str, Sequence[str]]:
         """Return the causes that a summary alert covers and that are not known to be gone, by kind."""
@@ -234,6 +245,7 @@ class AlertTracker:
     ) -> list[Alert]:
         """Update a cause that is currently observed, and return the alerts that fire or resolve as a result."""
         cause = self._track_cause(observation, now)
+        observation = self._track_episodes(cause, observation, now)
         if cause.pending_since is None:
             self._steady.pop(observation.cause, None)
             self._warning_since.pop(observation.cause, None)
@@ -330,7 +342,9 @@ class AlertTracker:
 
     def _drop(self, name: str) -> None:
         """Remove all state of the named cause."""
-        del self._causes[name]
+        cause = self._causes.pop(name)
+        if cause.kind not in _DROPS or cause.is_planned or cause.recovered_from is None:
+            self._episodes.pop(name, None)
         self._steady.pop(name, None)
         self._warning_since.pop(name, None)
         self._critical.pop(name, None)
@@ -376,13 +390,38 @@ class AlertTracker:
         self.is_changed |= before != (cause.pending_since, cause.absent_from, cause.is_planned)
         return cause
 
+    def _track_episodes(self, cause: _Cause, observation: Observation, now: float) -> Observation:
+        """Count a new episode of a cause, and return the observation with their number in its summary."""
+        episodes = self._episodes.get(observation.cause)
+        is_new_cause = episodes is not None and cause.kind not in _DROPS and episodes.since < cause.since
+        # A flapping broker's problem counts the drops itself, and lasts until they have stopped.
+        if (
+            episodes is None
+            or is_new_cause
+            or cause.is_planned
+            or observation.kind == ProblemKind.BROKER_FLAPPING
+        ):
+            episodes = self._episodes[observation.cause] = Episodes(cause.since)
+        episodes.resume(now, SETTLE_S)
+        summary = observation.annotations.get("summary")
+        if summary is None or not (times := episodes.describe(now)):
+            return observation
+        return replace(
+            observation, annotations={**observation.annotations, "summary": f"{summary} ({times})"}
+        )
+
     def _handle_recovery(self, name: str, cause: _Cause, now: float) -> list[Alert]:
         """Record that a cause is gone. Once it has been gone long enough, drop it and return its resolved alerts."""
         self._restored.discard(name)
         if cause.recovered_from is None or cause.recovered_from > now:
             cause.recovered_from = now
             self.is_changed = True
-        if self._track_severity(name, None, now) < SETTLE_S or now - cause.recovered_from < RESOLVE_AFTER_S:
+        wait_s = RESOLVE_AFTER_S
+        if (episodes := self._episodes.get(name)) is not None:
+            episodes.ended_at = cause.recovered_from
+            if cause.entries and cause.kind in _DROPS:
+                wait_s = max(wait_s, episodes.convincing_uptime_s)
+        if self._track_severity(name, None, now) < SETTLE_S or now - cause.recovered_from < wait_s:
             return []
         self._drop(name)
         return self._resolve(cause, cause.entries, cause.recovered_from)
@@ -402,6 +441,7 @@ class AlertTracker:
             "causes": {name: _serialize_cause(cause) for name, cause in self._causes.items()},
             "ended": list(map(_serialize_entry, self._ended)),
             "restored": sorted(self._restored),
+            "episodes": {name: each.document() for name, each in self._episodes.items()},
         }
 
     @classmethod
@@ -425,6 +465,8 @@ class AlertTracker:
                 is_over_limit=bool(stored.get("is_over_limit")),
                 state=stored.get("state"),
             )
+        stored_episodes = document.get("episodes", {})
+        tracker._episodes = {name: Episodes.from_document(each) for name, each in stored_episodes.items()}
         observed = (name for name, cause in tracker._causes.items() if cause.absent_from is None)
         tracker._restored = {*observed, *document.get("restored", ())}
         for position, entry in enumerate(tracker.entries):

@@ -56,12 +56,12 @@ def test_no_alert_fires_if_a_problem_ends_within_the_pending_period() -> None:
 def test_flapping_broker_fires_one_alert_once_its_total_downtime_reaches_the_pending_period() -> None:
     assert alert_changes(*[(GONE, 25), (HEALTHY, 50)] * 10, (HEALTHY, 60)) == [
         (160, "amber"),
-        (760, "amber over"),
+        (775, "amber over"),
     ]
 
 
 def test_resolved_alert_fires_again_if_the_problem_recurs() -> None:
-    assert [words for _, words in alert_changes(*[(GONE, 70), (HEALTHY, 70)] * 2)] == [
+    assert [words for _, words in alert_changes(*[(GONE, 70), (HEALTHY, 70)] * 2, (HEALTHY, 40))] == [
         "amber",
         "amber over",
     ] * 2
@@ -155,3 +155,51 @@ def test_undelivered_alert_resolution_is_discarded_after_a_day() -> None:
     assert tracker.entries == [entry]
     tracker.prune_delivered(["one", "other"], BEGIN + 200 + MAX_UNDELIVERED_AGE_S)
     assert tracker.entries == []
+
+
+def summaries(*course: tuple[Observation | str, int]) -> list[str]:
+    """Return the summary of each alert that fires. The tracker restarts from its document after each state."""
+    tracker = AlertTracker("prod")
+    times = iter(range(BEGIN, 2 * BEGIN))
+    alerts = []
+    for state, seconds in course:
+        for _ in range(seconds):
+            seen = [state] if isinstance(state, Observation) else []
+            alerts += tracker.update(seen, lambda *_, state=state: state != UNKNOWN, next(times))
+        tracker = AlertTracker.from_document("prod", json.loads(json.dumps(tracker.document())))
+    return [alert.annotations["summary"] for alert in alerts if alert.ends_at is None]
+
+
+UNREACHABLE = replace(RED, cause="cluster-unreachable", kind="cluster-unreachable", hold_s=30)
+
+
+def test_alert_says_that_an_outage_came_in_pieces() -> None:
+    assert summaries(*[(UNREACHABLE, 9), (HEALTHY, 20)] * 5) == ["gone (4 times since 13:46 UTC)"]
+
+
+@pytest.mark.parametrize("pause", [(UNKNOWN, 20), (HEALTHY, 2), (HEALTHY, 70)])
+def test_gap_in_the_data_a_flicker_and_an_earlier_outage_are_not_counted(pause) -> None:
+    assert summaries((UNREACHABLE, 20), pause, (UNREACHABLE, 40)) == ["gone"]
+
+
+def test_alert_for_a_broker_counts_the_drops_before_an_earlier_resolution() -> None:
+    assert summaries(*[(GONE, 70), (HEALTHY, 100)] * 2) == ["gone", "gone (2 times since 13:46 UTC)"]
+    assert summaries(*[(GONE, 70), (HEALTHY, 601)] * 2) == ["gone", "gone"]
+
+
+def test_broker_in_a_crash_loop_resolves_only_after_it_has_outlasted_its_recent_uptimes() -> None:
+    loop = [(GONE, 40), (HEALTHY, 100), (GONE, 80), (HEALTHY, 120), (GONE, 80), (HEALTHY, 400)]
+    assert alert_changes(*loop) == [(200, "amber"), (420 + 180, "amber over")]
+
+
+def test_broker_that_dropped_out_repeatedly_resolves_after_ten_minutes_at_the_latest() -> None:
+    assert alert_changes((GONE, 10), (HEALTHY, 590), (GONE, 100), (HEALTHY, 700)) == [
+        (660, "amber"),
+        (700 + 600, "amber over"),
+    ]
+
+
+def test_clean_restarts_do_not_delay_a_resolution() -> None:
+    planned = replace(GONE, is_planned=True)
+    course = [(planned, 30), (HEALTHY, 300), (GONE, 100), (HEALTHY, 100)]
+    assert alert_changes(*course) == [(390, "amber"), (490, "amber over")]
