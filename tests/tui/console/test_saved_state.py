@@ -2,9 +2,11 @@ from __future__ import annotations
 
 import json
 import shutil
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -19,6 +21,7 @@ from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.console.saved import store
 from ktui.tui.console.saved.fingerprint import Fingerprint
 from ktui.tui.console.saved.history import MAX_AGE_S, Gap, join_runs, with_history
+from ktui.tui.console.saved.memory import ConsoleMemory
 from ktui.tui.console.saved.run import MAX_GROUPS, Run, SortChoice
 from ktui.tui.console.saved.run_file import decode_run, encode_run
 from ktui.tui.console.saved.store import RunStore
@@ -327,3 +330,23 @@ def test_sort_orders_saved_under_an_older_screen_name_are_restored() -> None:
     choice = SortChoice(NOW, ("topic", True))
     saved = encode_run(Run(NOW, NOW, sorts=dict.fromkeys(("moves", "may-stop/one", "topics"), choice)))
     assert decode_run(saved).sorts == dict.fromkeys(("reassignments", "safe-to-stop/one", "topics"), choice)
+
+
+@pytest.mark.parametrize(("size", "saves"), [(1_000, 60), (750_000, 1)])
+def test_changing_state_is_saved_at_a_pace_that_fits_its_size(tmp_path, monkeypatch, size, saves):
+    def run_now(_, work, *arguments):
+        done = Future()
+        done.set_result(work(*arguments))
+        return done
+
+    monkeypatch.setattr(ThreadPoolExecutor, "submit", run_now)
+    monkeypatch.setattr(RunStore, "save", save := Mock(return_value=size))
+    now = NOW
+    memory = ConsoleMemory(tmp_path, lambda: now)
+    memory.follow(Mock(snapshot=small(), timeline=cluster(NOW).reducer.timeline.view))
+    assert memory.poll()
+    for second in range(300):
+        now = NOW + second
+        memory.note_command("topics")
+        memory.poll()
+    assert save.call_count == saves

@@ -21,6 +21,8 @@ MAX_COMMANDS: Final = 100
 SAVE_INTERVAL_S: Final = 5.0
 IDLE_SAVE_INTERVAL_S: Final = 60.0
 """The interval at which an unchanged run is saved, so that the gap after a killed console is not overstated."""
+MAX_BYTES_PER_S: Final = 2_500
+"""A large file is saved less often, so that a console writes at most about 200 MB a day."""
 _EXIT_WAIT_S: Final = 1.0
 
 _Loaded = tuple[Sequence[Run], tuple[EventGroup, ...], tuple[Period, ...]]
@@ -36,7 +38,7 @@ class ConsoleMemory:
         self._cluster_id: str | None = None
         self._store: RunStore | None = None
         self._loading: Future[_Loaded] | None = None
-        self._saving: Future[None] | None = None
+        self._saving: Future[int] | None = None
         self._started_at = self._saved_at = 0.0
         self._has_changes = False
         self._live = EMPTY_TIMELINE
@@ -88,9 +90,12 @@ class ConsoleMemory:
             self._restore(*loading.result())
             return True
         interval_s = SAVE_INTERVAL_S if self._has_changes else IDLE_SAVE_INTERVAL_S
-        if abs(self._clock() - self._saved_at) >= interval_s and (
-            self._saving is None or self._saving.done()
-        ):
+        if self._saving is not None:
+            if not self._saving.done():
+                return False
+            size = 0 if self._saving.exception() else self._saving.result()
+            interval_s = max(interval_s, size / MAX_BYTES_PER_S)
+        if abs(self._clock() - self._saved_at) >= interval_s:
             self._save(has_ended=False)
         return False
 

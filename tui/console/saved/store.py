@@ -57,12 +57,15 @@ class RunStore:
                 shutil.rmtree(directory, ignore_errors=True)
         return runs
 
-    def save(self, run: Run) -> None:
-        """Write the current run's file, or log once why that is impossible."""
+    def save(self, run: Run) -> int:
+        """Write the current run's file and return its size, or log once why that is impossible."""
         from ktui.tui.console.saved.run_file import SavedRun, encode_run
 
         self._file = self._file or StateFile(self._directory / f"{os.urandom(8).hex()}.json", SavedRun)
         self._file.save(encode_run(run))
+        with suppress(OSError):
+            return self._file.path.stat().st_size
+        return 0
 
 
 def _newest_first(directory: Path) -> list[tuple[Path, int]]:
