@@ -78,6 +78,8 @@ class FailureKind(StrEnum):
     """The request was not sent, because it would block a broker's thread if ZooKeeper were down."""
     NOT_REFRESHED = "not-refreshed"
     """For the same reason, the data is as it was last read."""
+    WAS_REACHABLE = "was-reachable"
+    """The addresses have worked earlier in this run, so their configuration is not at fault."""
 
     @property
     def is_authentication(self) -> bool:
@@ -90,7 +92,7 @@ class FailureKind(StrEnum):
         return self.is_tunnel or self in (
             self.OTHER, self.TIMEOUT, self.CLOSED, self.NOT_TLS, self.TLS_REQUIRED, self.SASL_REQUIRED,
             self.OPEN_FILES, self.WRONG_CLUSTER, self.UNKNOWN_ADDRESS, self.ZOOKEEPER_SUSPECTED, self.WITHHELD,
-            self.NOT_REFRESHED,
+            self.NOT_REFRESHED, self.WAS_REACHABLE,
         )  # fmt: skip
 
     @property

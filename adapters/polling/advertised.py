@@ -38,6 +38,12 @@ _WRONG_LISTENER_KINDS: Final = (
 """The authentication failures that a wrong advertised host name or port can cause."""
 
 
+class _NoLongerReachableError(AdapterError):
+    """Raised if advertised addresses fail that have worked before."""
+
+    kind = FailureKind.WAS_REACHABLE
+
+
 class AdvertisedPoller(Poller):
     """A poller that reports a fault if no broker is reachable at its advertised address.
 
@@ -55,6 +61,8 @@ class AdvertisedPoller(Poller):
         self._versions = versions
         self._bootstrap_error = bootstrap_error
         self._has_probed = False
+        self._worked: set[object] = set()
+        """The advertised addresses at the last time that any of them responded."""
 
     def period_s(self) -> float:
         return PROBE_PERIOD_S if self._has_probed else PERIOD_S
@@ -66,6 +74,8 @@ class AdvertisedPoller(Poller):
         with suppress(TimeoutError):
             async with network_timeout(QUICK_TIMEOUT_S, self.state.pool.network):
                 await self._versions.first_round.wait()
+        if self._versions.reaches_any:
+            self._worked = self._addresses()
         self._has_probed = self._needs_probe()
         if not self._has_probed:
             return
@@ -79,7 +89,7 @@ class AdvertisedPoller(Poller):
             # `MismatchPoller` reports addresses that lead to another cluster.
             are_foreign = all(isinstance(error, ClusterMismatchError) for error in group.exceptions)
             if self._needs_probe() and not are_foreign:
-                unreachable = AdapterError(self._unreachable_message(brokers, group.exceptions[0]))
+                unreachable = self._unreachable_error(brokers, group.exceptions[0])
                 raise next(filter(_blames_credentials, group.exceptions), unreachable) from None
         else:
             if self.state.fault_locations(self.what):
@@ -94,17 +104,24 @@ class AdvertisedPoller(Poller):
         connection = await self.state.pool.open(broker, timeout_s=self.state.target.timeout_s)
         connection.abort()
 
-    def _unreachable_message(self, brokers: list[int], error: Exception) -> str:
-        """Return the fault message that names the first broker's unreachable address and the error."""
+    def _addresses(self) -> set[object]:
+        return set(map(self.state.pool.address_of, self.state.up))
+
+    def _unreachable_error(self, brokers: list[int], error: Exception) -> AdapterError:
+        """Return the fault that names the first broker's unreachable address and the error."""
         address = self.state.pool.address_of(brokers[0])
         detail = f"{error.step}: {error.reason}" if isinstance(error, ConnectError) else str(error)
         suffix = f"; all {len(brokers)} brokers failed" if len(brokers) > 1 else ""
+        if self._addresses() <= self._worked:
+            return _NoLongerReachableError(
+                f"broker {brokers[0]} no longer responds at {address} ({detail}){suffix}"
+            )
         message = (
             f"broker {brokers[0]} advertises {address}, which is not reachable from here ({detail}){suffix}"
         )
         if isinstance(error, AdvertisedAddressError):
-            return f"{message}; {advertised_address_advice(error.address, error.also_at)}"
-        return f"{message}; check advertised.listeners"
+            return AdapterError(f"{message}; {advertised_address_advice(error.address, error.also_at)}")
+        return AdapterError(f"{message}; check advertised.listeners")
 
 
 def _blames_credentials(error: Exception) -> bool:

@@ -146,6 +146,16 @@ def _unreachable_listeners_problem(snapshot: ClusterSnapshot, fault: ReadFailure
 
     The cluster may still serve other clients, so no partition is counted as offline.
     """
+    if fault.kind is FailureKind.WAS_REACHABLE:
+        return Problem(
+            ProblemKind.CLUSTER_UNREACHABLE,
+            ProblemSubject(),
+            Severity.RED,
+            fault.since,
+            next=SuggestedAction.START,
+            reason=fault.reason,
+            failure=fault.kind,
+        )
     up = (broker for broker in snapshot.brokers if broker.state is BrokerState.UP)
     addresses = (
         str(Address(broker.host, broker.port)) for broker in up if broker.host and broker.port is not None

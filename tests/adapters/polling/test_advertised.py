@@ -10,13 +10,22 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import UNREACHABLE_LISTENERS, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
-from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep, FailureKind
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthenticationError,
+    ConnectError,
+    ConnectStep,
+    FailureKind,
+)
 from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling.advertised import AdvertisedPoller
+from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.tui.clusters.summary import ClusterHealth
+from ktui.tui.problems.descriptions import next_step, problem_title
 from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
 from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing
@@ -115,3 +124,22 @@ def test_watch_command_reports_a_cluster_as_down_if_its_advertised_addresses_are
         problem = 'ktui_problem{key="cluster-unreachable",kind="cluster-unreachable",severity="red"}'
         watch.wait_for({"ktui_up": 0, problem: 1})
         watch.wait_for_output(f"advertises 127.0.0.1:{server.elsewhere[1]}")
+
+
+@pytest.mark.slow
+async def test_addresses_that_have_worked_are_not_blamed_on_the_advertised_listeners(monkeypatch) -> None:
+    error = ConnectError("127.0.0.1:1", ConnectStep.CONNECT, "timed out", FailureKind.TIMEOUT)
+    with refusing(MISSING) as server:
+        config = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
+        async with open_cluster(config) as cluster:
+            assert (await cluster.snapshot(needs=Need.REACHABILITY)).listener_fault is None
+            poller = cluster.live.poll.advertised
+            await poller.poll()
+            monkeypatch.setattr(ModePoller, "reaches_any", False)
+            monkeypatch.setattr(AdvertisedPoller, "_connect", AsyncMock(side_effect=error))
+            with pytest.raises(AdapterError, match="no longer responds") as raised:
+                await poller.poll()
+    fault = ReadFailure(*UNREACHABLE_LISTENERS, str(raised.value), 5.0, kind=raised.value.kind)
+    (problem,) = check_cluster_unreachable(ClusterSnapshot(faults=(fault,)))
+    assert "advertised" not in f"{problem.reason} {problem_title(problem)} {next_step(problem).words}"
+    assert problem.may_be_network
