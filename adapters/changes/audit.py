@@ -100,16 +100,21 @@ class AuditLog:
                 self._build_entry("refused", intent) | {"outcome": "refused by a guard", "detail": detail}
             )
 
+    def recent_lines(self, operation: str) -> list[bytes]:
+        """Return the lines at the end of the log that may be about an operation. An unreadable log has none."""
+        name = operation.encode()
+        try:
+            with self.path.open("rb") as file:
+                file.seek(max(0, file.seek(0, os.SEEK_END) - _RECENT_BYTES))
+                return [line for line in file if name in line]
+        except OSError:
+            return []
+
     def recent_parameters(
         self, operation: str, cluster_id: str | None, within_s: float
     ) -> dict[str, list[Any]]:
         """Return the parameters of the recent changes to single resources, by name. An unreadable log has none."""
-        try:
-            with self.path.open("rb") as file:
-                file.seek(max(0, file.seek(0, os.SEEK_END) - _RECENT_BYTES))
-                lines = [line for line in file if b'"intent"' in line and operation.encode() in line]
-        except OSError:
-            return {}
+        lines = [line for line in self.recent_lines(operation) if b'"intent"' in line]
         since = self._now() - timedelta(seconds=within_s)
         found: dict[str, list[Any]] = {}
         for line in lines:

@@ -75,6 +75,7 @@ from ktui.adapters.changes.shell import (
 )
 from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.changes.topics.definition import save_definition
+from ktui.adapters.changes.unfinished import UnfinishedChanges
 from ktui.adapters.changes.user_sources import shared_user_sources
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
@@ -184,6 +185,7 @@ class ChangeExecutor:
         self._paths = paths or ChangePaths()
         self.state_directory = self._paths.audit.parent
         self._audit = AuditLog(self._paths.audit)
+        self._unfinished = UnfinishedChanges(self._audit)
         self._wait_policy = patience or WaitPolicy()
         self.is_interruptible = self.obeys_lock = True
         self._can_read_zookeeper = can_read_zookeeper
@@ -249,6 +251,8 @@ class ChangeExecutor:
         if draft.receiver is None and self.snapshot().has_no_controller:
             plan = replace(plan, warnings=(_NO_CONTROLLER_WARNING, *plan.warnings))
         reminder = self._last_attempt(plan.operation.name, plan.cluster_id, plan.subject).reminder()
+        if not operation.has_journal:
+            reminder = self._unfinished.reminder(operation.name, plan.cluster_id, plan.subject) or reminder
         return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
 
     def plan_context(self, identity: ClusterInfo) -> PlanContext:

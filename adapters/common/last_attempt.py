@@ -13,7 +13,7 @@ from ktui.adapters.common.state_directory import (
 )
 from ktui.adapters.common.suggestions import unbroken
 
-_MAX_AGE_S: Final = 30 * 86_400
+MAX_AGE_S: Final = 30 * 86_400
 """The age after which an interrupted attempt is too old to be worth mentioning."""
 
 
@@ -36,7 +36,7 @@ class LastAttempt:
             message = self._path.read_text("utf-8", errors="replace")
         except OSError:
             return None
-        if time.time() - saved_at > _MAX_AGE_S:
+        if time.time() - saved_at > MAX_AGE_S:
             return None
         when = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(saved_at))
         # Later attempts leave no record if they fail or are killed.

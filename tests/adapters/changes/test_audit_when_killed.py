@@ -13,6 +13,9 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.changes.audit import AuditLog
+from ktui.adapters.changes.change import ChangeSubject, SubjectKind
+from ktui.adapters.changes.unfinished import UnfinishedChanges
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.killed import STEPS
 
@@ -48,3 +51,5 @@ def test_audit_log_shows_the_attempted_change_even_if_ktui_is_killed_midway(
     (line,) = (json.loads(one) for one in audit.read_text().splitlines())
     assert (line["phase"], line["operation"]) == ("intent", name)
     assert line["subject"]
+    subject = ChangeSubject(SubjectKind(line["subject"]["kind"]), tuple(line["subject"]["names"]))
+    assert UnfinishedChanges(AuditLog(audit)).reminder(name, line["cluster_id"], subject)
