@@ -84,11 +84,15 @@ class ApplyContext:
     defers_wait: bool = field(default=False, kw_only=True)
     """Whether the executor calls `Operation.check_lasting` later, for a whole list of changes."""
 
-    def report_sent(self, plan: ChangePlan, if_interrupted: Callable[[], str] | None = None) -> None:
+    def report_sent(
+        self,
+        plan: ChangePlan,
+        if_interrupted: Callable[[], str] | None = None,
+        so_far: Callable[[], str] | None = None,
+    ) -> None:
         """Report that the request is being sent to the plan's receiver."""
-        self.report(
-            ChangeProgress(ChangeStage.SENT, f"Sent to {plan.receiver}.", if_interrupted=if_interrupted)
-        )
+        message = f"Sent to {plan.receiver}."
+        self.report(ChangeProgress(ChangeStage.SENT, message, if_interrupted=if_interrupted, so_far=so_far))
 
     def report_waiting(self, message: str) -> None:
         """Report that the change was accepted and has not finished yet."""

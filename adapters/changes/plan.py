@@ -196,3 +196,5 @@ class ChangeProgress:
     """Set while a throttled request waits to be resent. Any thread may call it, and the request is then refused."""
     if_interrupted: Callable[[], str] | None = field(default=None, compare=False, repr=False)
     """Returns the message for an interruption from now on, if the operation knows more than the stage says."""
+    so_far: Callable[[], str] | None = field(default=None, compare=False, repr=False)
+    """Returns how much of a change to many resources is done, from now on."""

@@ -194,7 +194,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
                 # The other batches' checks and requests have outdated this batch's checks.
                 if len(batches) > 1 and context.recheck_topics is not None:
                     await context.recheck_topics(*_topic_names(batch.topics))
-                context.report_sent(plan, progress.interruption_message)
+                context.report_sent(plan, progress.interruption_message, progress.so_far)
                 lost, errors = await _apply_batch(context, batch, progress)
             except AdapterError as error:
                 if not progress.sent:

@@ -162,7 +162,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopics) -> ChangeEvidence:
         notes = await take_planned_backups(context, change.topics)
         progress = BulkProgress(plan.subject.names, self.done, _matching_args(change))
-        context.report_sent(plan, progress.interruption_message)
+        context.report_sent(plan, progress.interruption_message, progress.so_far)
         planned = list(zip(change.topics, plan.definitions, strict=True))
         results: dict[str, ChangeEvidence | AdapterError] = {}
         for start in range(0, len(planned), TOPICS_PER_BATCH):

@@ -24,6 +24,9 @@ class BulkProgress:
         """The topics whose request has left, and was not refused."""
         self.done: set[str] = set()
 
+    def so_far(self) -> str:
+        return f"{self._verb.capitalize()} {len(self.done):,} of {len(self._names):,} topics so far."
+
     def interruption_message(self) -> str:
         return " ".join(("Interrupted.", *self.messages()))
 

@@ -20,7 +20,7 @@ from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.application.interruptions import EXPORTS, SIGNALS, WAYS, leave, plan_example
 
 LONG_WORK = re.compile(
-    r"(?<!def )\b(track_backup|track_export|new_export|PartialFile\.beside|run_with_progress|terminal_progress)\("
+    r"(?<!def )\b(track_backup|track_export|new_export|PartialFile\.beside|run_with_progress|showing_progress)\("
     r"|running_work import .*\btrack\b"
 )
 """The calls that reveal long work: it is tracked, shows its progress, or writes an export."""

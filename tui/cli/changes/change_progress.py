@@ -2,24 +2,57 @@
 
 from __future__ import annotations
 
+import asyncio
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
+from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
 from ktui.tui.cli.exits import print_error
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.text.sanitise import safe
 
+if TYPE_CHECKING:
+    from ktui.adapters.changes.executor import ChangeExecutor
+
+LINE_INTERVAL_S: Final = 10.0
+
 
 @contextmanager
-def terminal_progress() -> Iterator[Callable[[str], None]]:
-    """Yield a function that shows a line of progress if standard error is a terminal, and clear it afterwards."""
+def periodic_progress(describe: Callable[[], str]) -> Iterator[None]:
+    """Print a line of progress at intervals during the block, so that short work prints none."""
+    loop = asyncio.get_running_loop()
+    timer: asyncio.TimerHandle
+
+    def print_line() -> None:
+        nonlocal timer
+        timer = loop.call_later(LINE_INTERVAL_S, print_line)
+        if text := describe():
+            print_error(safe(text))
+
+    timer = loop.call_later(LINE_INTERVAL_S, print_line)
+    try:
+        yield
+    finally:
+        timer.cancel()
+
+
+@contextmanager
+def showing_progress() -> Iterator[Callable[[str], None]]:
+    """Yield a function that sets the progress. A terminal shows it in place, and a log gets it at intervals."""
     line = ProgressLine()
     is_terminal = sys.stderr.isatty()
+    latest = ""
+
+    def show(text: str) -> None:
+        nonlocal latest
+        latest = text
+        line.show(safe(text) if is_terminal else "")
+
     try:
-        yield lambda text: line.show(safe(text) if is_terminal else "")
+        with nullcontext() if is_terminal else periodic_progress(lambda: latest):
+            yield show
     finally:
         line.show("")
 
@@ -37,5 +70,5 @@ async def apply_with_progress(executor: ChangeExecutor, plan: ChangePlan, typed:
         show("")
         print_error(safe(latest if progress.stage is ChangeStage.INTERRUPTED else progress.message))
 
-    with terminal_progress() as show:
+    with showing_progress() as show:
         return await executor.apply(plan, typed=typed, report=report)

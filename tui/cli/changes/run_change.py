@@ -21,6 +21,7 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.change_report import current_report
+from ktui.tui.cli.changes.change_progress import periodic_progress
 from ktui.tui.cli.changes.drawing import print_disk_chart
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting.facts import fit_facts
@@ -73,7 +74,8 @@ async def execute_change(
     in a dry run. `lists_first` always prints the facts, and before the warnings, which a long list would push away.
     `known_warnings` were printed for an earlier change, and are not repeated.
     """
-    plan = change if isinstance(change, ChangePlan) else await operator.plan(change)
+    with periodic_progress(lambda: "Still planning the change."):
+        plan = change if isinstance(change, ChangePlan) else await operator.plan(change)
     if operator.is_dry_run:
         try:
             plan, obstacle = await validate_if_possible(operator, plan)
@@ -90,7 +92,9 @@ async def execute_change(
     confirmation = await obtain_confirmation(replace(plan, facts=()) if lists_first else plan, confirmed)
     plan = as_reviewed(plan) if _has_prompt(plan, confirmed) else plan
     printer = _ProgressPrinter(prints_moves)
-    return report_outcome(await operator.apply(plan, typed=confirmation, report=printer.report), print_result)
+    with periodic_progress(printer.unreported):
+        outcome = await operator.apply(plan, typed=confirmation, report=printer.report)
+    return report_outcome(outcome, print_result)
 
 
 async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> int:
@@ -293,9 +297,19 @@ class _ProgressPrinter:
     def __init__(self, reports_reassignments: bool) -> None:
         self._reports_reassignments = reports_reassignments
         self._last = ""
+        self._current = ""
+        self._so_far: Callable[[], str] | None = None
+
+    def unreported(self) -> str:
+        """Return how far the change has come, unless that was the last message."""
+        if self._so_far is not None:
+            return self._so_far()
+        return "" if self._current == self._last else self._current
 
     def report(self, progress: ChangeProgress) -> None:
         """Print the progress message, unless its stage is not reported or it repeats the previous message."""
+        self._current = progress.message
+        self._so_far = progress.so_far or self._so_far
         should_print = _is_always_shown(progress) or (
             self._reports_reassignments and progress.stage is ChangeStage.WAITING
         )

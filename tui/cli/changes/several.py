@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 
+from ktui.adapters.changes.batch import plan_each
+from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangePlan
@@ -11,6 +13,7 @@ from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.common.shell_words import Positional
+from ktui.tui.cli.changes.change_progress import periodic_progress
 from ktui.tui.cli.changes.run_change import (
     obtain_confirmation,
     print_harms,
@@ -49,3 +52,19 @@ def _accepting_command(target: ConnectionConfig, plans: Sequence[ChangePlan], fl
         word for plan in plans if plan.harms for word in ("--confirm", plan.confirmation.expected)
     )
     return format_ktui_command((*words[:at], *names, *words[at + 1 :], *flags, *confirmations), target)
+
+
+async def plan_with_progress[C: Change, T](
+    changes: Sequence[C], plan: Callable[[C], Awaitable[T]]
+) -> list[T]:
+    """Plan each change of a list as `plan_each` does, and say at intervals how many have been checked."""
+    planned = 0
+
+    async def plan_one(change: C) -> T:
+        nonlocal planned
+        result = await plan(change)
+        planned += 1
+        return result
+
+    with periodic_progress(lambda: f"Checked {planned:,} of {len(changes):,} changes so far."):
+        return await plan_each(changes, plan_one)

@@ -9,7 +9,6 @@ from typing import Any
 
 import click
 
-from ktui.adapters.changes.batch import plan_each
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups.coordinators import (
@@ -43,7 +42,7 @@ from ktui.tui.cli.changes.run_change import (
     print_plan,
     report_outcome,
 )
-from ktui.tui.cli.changes.several import confirm_harms
+from ktui.tui.cli.changes.several import confirm_harms, plan_with_progress
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.printing import print_change_result, print_lines
 from ktui.tui.exports.csv_table import looks_like_formula
@@ -108,10 +107,12 @@ async def reset_groups(
         executor = cluster.operator
         with remembering_groups(), remembering_commits():
             if not (exports or executes):
-                plans = await plan_each(changes, partial(_show_plan, executor, with_name=len(changes) > 1))
+                plans = await plan_with_progress(
+                    changes, partial(_show_plan, executor, with_name=len(changes) > 1)
+                )
                 print_next_step(executor, plans, then="add --execute to reset the offsets.")
                 return ExitCode.DONE
-            plans = await plan_each(changes, executor.plan)
+            plans = await plan_with_progress(changes, executor.plan)
             if exports:
                 _print_planned_offsets(plans, with_notes=not executes)
             if not executes:

@@ -28,7 +28,7 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
 from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
-from ktui.tui.cli.changes.change_progress import apply_with_progress, terminal_progress
+from ktui.tui.cli.changes.change_progress import apply_with_progress, showing_progress
 from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_notes, report_outcome
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.guarded_clusters import with_known_profiles
@@ -72,7 +72,7 @@ async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, 
         last_attempt = last_backup(cluster_id, name)
         if reminder := last_attempt.reminder():
             print_note(safe(reminder))
-        with track_backup(name, options.path, last_attempt), terminal_progress() as show:
+        with track_backup(name, options.path, last_attempt), showing_progress() as show:
             show(f"Backing up {name}: reading offsets")
             result = await back_up_by_name(
                 cluster.operator.admin,
@@ -111,7 +111,7 @@ def run_restore_command(target: ConnectionConfig, given: dict[str, Any]) -> None
 async def _restore(
     target: ConnectionConfig, change: RestoreTopic, confirmed: str | None, *, executes: bool, as_json: bool
 ) -> int:
-    with terminal_progress() as show:
+    with showing_progress() as show:
         backup = await verify_backup(
             change.file, lambda done, total: show(f"Verifying: {percent(done, total)}")
         )

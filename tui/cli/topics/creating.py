@@ -8,8 +8,8 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from functools import partial
 from typing import Any, Final
 
-from ktui.adapters.changes.batch import plan_each
 from ktui.adapters.changes.creation_batches import creating_together, creation_batches
+from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.observer import is_unapplied
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation, is_existing_topic_error
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
@@ -27,7 +27,7 @@ from ktui.tui.cli.changes.run_change import (
     report_outcome,
     validate_change,
 )
-from ktui.tui.cli.changes.several import confirm_harms
+from ktui.tui.cli.changes.several import confirm_harms, plan_with_progress
 from ktui.tui.cli.context_keys import VALIDATE_ONLY
 from ktui.tui.cli.exits import ExitCode, print_error, run_command
 from ktui.tui.text.sanitise import safe
@@ -89,7 +89,14 @@ async def create_topics(
                 else:
                     plans.append(await cluster.operator.plan(change))
 
-        await plan_each(changes, plan_or_validate)
+        try:
+            await plan_with_progress(changes, plan_or_validate)
+        except RequestError as error:
+            if len(changes) > 1 and is_existing_topic_error(error):
+                raise with_message(
+                    error, f"{error} To create only the missing topics, add --if-not-exists."
+                ) from None
+            raise
         if not cluster.operator.is_dry_run and not any(plan.refusals for plan in plans):
             plans = await confirm_harms(
                 target, plans, confirmed, ["--if-not-exists"] if if_not_exists else []
@@ -107,6 +114,7 @@ class _Creations:
         self._accepting = accepting
         self._codes: list[int] = []
         self._errors: list[AdapterError] = []
+        self._warned: set[str] = set()
         self._not_created = dict.fromkeys(plan.name for plan in plans)
 
     async def run(self) -> int:
@@ -124,19 +132,25 @@ class _Creations:
                 print_error(safe(str(error)))
             if self._not_created and len(self._plans) > 1:
                 print_error(f"not created: {safe(', '.join(self._not_created))}")
+                if len(self._not_created) < len(self._plans):
+                    print_error("To finish, run the same command with --if-not-exists.")
             raise
         return max(self._codes, default=ExitCode.DONE)
 
     async def _create_alone(self, plan: ChangePlan) -> None:
         async with self._noting_result(plan):
+            expected = plan.confirmation.expected
             self._codes.append(
-                await execute_change(self._executor, plan, confirmed=plan.confirmation.expected)
+                await execute_change(self._executor, plan, confirmed=expected, known_warnings=self._warned)
             )
+            self._warned.update(plan.warnings)
 
     async def _create_together(self, plans: Sequence[ChangePlan]) -> None:
         for plan in plans:
             for warning in plan.warnings:
-                print_error(f"note: {safe(warning)}")
+                if warning not in self._warned:
+                    print_error(f"note: {safe(warning)}")
+            self._warned.update(plan.warnings)
             print_harms(plan)
         unreported: dict[str, asyncio.Task[ChangeOutcome]] = {}
         try:

@@ -4,6 +4,7 @@ import asyncio
 import time
 from collections import Counter
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
@@ -12,6 +13,9 @@ import pytest
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.operations import delete_topics
+from ktui.adapters.changes.operations.delete_topic import DeleteTopic
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -20,6 +24,8 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AuthorizationError, GuardError, RequestError
 from ktui.adapters.common.running_work import take_interruptions
+from ktui.tui.cli.changes import change_progress
+from ktui.tui.cli.changes.run_change import execute_change
 from ktui.tui.cli.groups import changing
 from ktui.tui.cli.topics import creating
 from tests.adapters.changes.audit_lines import audit_lines
@@ -29,6 +35,7 @@ from tests.support.clusters.simulated.cluster import SimulatedCluster
 
 pytestmark = pytest.mark.slow
 
+TO_FINISH = "ktui: To finish, run the same command with --if-not-exists.\n"
 ORDERS = ("orders", 0)
 
 
@@ -101,7 +108,7 @@ async def test_topic_that_appears_after_the_plan_is_not_sent_and_ends_the_list_a
     with pytest.raises(RequestError, match="n1 already exists"):
         await create(numbered(52))
     assert outcomes(paths) == dict.fromkeys(numbered(50), "done") | {"n1": "refused by a guard"}
-    assert capsys.readouterr().err.endswith("ktui: not created: n1, n50, n51\n")
+    assert capsys.readouterr().err.endswith(f"ktui: not created: n1, n50, n51\n{TO_FINISH}")
 
 
 async def test_existing_topics_are_accepted_on_request(kafka, paths, monkeypatch):
@@ -109,6 +116,41 @@ async def test_existing_topics_are_accepted_on_request(kafka, paths, monkeypatch
     after_planning(monkeypatch, creating, AsyncMock(side_effect=lambda: kafka.create("b")))
     assert await create("abcd", if_not_exists=True) == 0
     assert outcomes(paths) == {"b": "refused by a guard", "c": "done", "d": "done"}
+
+
+async def test_repeated_list_names_the_option_that_finishes_it(kafka):
+    kafka.create("a")
+    with pytest.raises(RequestError, match=r"a already exists.*add --if-not-exists"):
+        await create("ab")
+
+
+async def test_long_planning_prints_its_progress_and_a_shared_warning_once(kafka, monkeypatch, capsys):
+    plan = ChangeExecutor.plan
+
+    async def plan_slowly(executor, change):
+        await asyncio.sleep(4)
+        return replace(await plan(executor, change), warnings=("The same for all.",))
+
+    monkeypatch.setattr(ChangeExecutor, "plan", plan_slowly)
+    assert await create("abcd") == 0
+    assert capsys.readouterr().err == "ktui: Checked 2 of 4 changes so far.\nktui: note: The same for all.\n"
+
+
+async def test_long_change_to_many_topics_prints_how_many_are_done(kafka, paths, monkeypatch, capsys):
+    monkeypatch.setattr(change_progress, "LINE_INTERVAL_S", 0.5)
+    for name in "ab":
+        kafka.create(name)
+    delete = delete_topics.send_deletion
+
+    async def delete_slowly(*arguments, **options):
+        await asyncio.sleep(0.7)
+        return await delete(*arguments, **options)
+
+    monkeypatch.setattr(delete_topics, "send_deletion", delete_slowly)
+    executor = ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths)
+    plan = await executor.plan(DeleteTopics((DeleteTopic("a"), DeleteTopic("b"))))
+    assert await execute_change(executor, plan, confirmed=plan.confirmation.expected) == 0
+    assert "ktui: Deleted 0 of 2 topics so far.\n" in capsys.readouterr().err
 
 
 async def test_throttled_topics_are_checked_again_and_resent_in_turn(kafka, paths):
@@ -131,7 +173,7 @@ async def test_interruption_leaves_each_sent_topic_unknown(kafka, paths, monkeyp
         await command
     assert len(take_interruptions()) == 50
     assert outcomes(paths) == dict.fromkeys(numbered(50), "unknown")
-    assert capsys.readouterr().err.endswith("ktui: not created: n50\n")
+    assert capsys.readouterr().err.endswith(f"ktui: not created: n50\n{TO_FINISH}")
 
 
 def with_groups(kafka, names):
