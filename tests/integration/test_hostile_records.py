@@ -85,11 +85,9 @@ def test_control_characters_in_records_never_reach_the_terminal(
         terminal.press("right")
         terminal.wait_for("19 MiB", WITHIN_S)
         terminal.wait_for("1,000", WITHIN_S)
-        terminal.press("G")
         terminal.wait_for("press a to show all", WITHIN_S)
         terminal.press("a")
         terminal.wait_gone("press a to show all", WITHIN_S)
-        terminal.press("G")
         terminal.wait_for("press ^e to export all", WITHIN_S)
         # With a start of the user's choice, a filter searches the buffer instead of reading further back.
         terminal.press("escape", ":")

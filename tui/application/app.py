@@ -641,6 +641,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if text.startswith("sort "):
             lines = (f"sort {argument}" for argument in self.pages.view.sort_arguments())
             return [candidate for candidate in lines if candidate.startswith(text)]
+        word, space, typed = text.partition(" ")
+        if space and (arguments := self.pages.view.argument_completions(word, typed)):
+            return [f"{word} {argument}" for argument in arguments]
         return completions(
             text,
             self.state.newest,

@@ -407,6 +407,10 @@ class View(Vertical):
 
     # Screen-specific commands
 
+    def argument_completions(self, command: str, typed: str) -> Sequence[str]:
+        """Return the completions of a command's argument that depend on what the view shows."""
+        return ()
+
     def run_with_argument(self, name: str, argument: str) -> str:
         """Run a screen-specific command with a typed argument, and return a message that describes the result.
 

@@ -1,6 +1,4 @@
-"""A record as editable form text, the record that results from the edits, and a field-by-field summary of JSON
-changes.
-"""
+"""A record as editable form text, and the record that results from the edits."""
 
 from __future__ import annotations
 
@@ -9,15 +7,14 @@ from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.common.exact_json import parse_json_last_wins
+from ktui.adapters.records.field_changes import changed_fields, format_value_change, shorten_value
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.resend.parts import EditablePart, EditFormat
 from ktui.adapters.records.writing.lines import parse_header
 from ktui.adapters.records.writing.new_records import Header, NewRecord
 from ktui.frozen import frozen
 
-_MAX_TEXT_LENGTH: Final = 28
-_CONTEXT_LENGTH: Final = 8
 FieldTexts = Mapping[str, str]
 _MAX_HEADER_BYTES: Final = 1_000
 """The size of the largest header value that is shown. Stack traces are usually larger."""
@@ -150,9 +147,8 @@ class ResendDraft:
         """Describe how the edited value differs from the original, field by field if it is JSON."""
         if self.value.form in (EditFormat.JSON, EditFormat.SCHEMA):
             try:
-                fields = list(
-                    changed_fields(parse_json_last_wins(self.value.text), parse_json_last_wins(typed))
-                )
+                changes = changed_fields(parse_json_last_wins(self.value.text), parse_json_last_wins(typed))
+                fields = list(map(str, changes))
             except ValueError, RecursionError:
                 fields = []
             return fields or ["the value's formatting changed"]
@@ -189,40 +185,3 @@ def _describe_header_changes(old: tuple[Header, ...], new: tuple[Header, ...]) -
                 else f"header {name} removed"
             )
     return changes or ["the header order changed"]
-
-
-def changed_fields(old: object, new: object, path: str = "") -> Iterator[str]:
-    """Yield a description of each field that differs, such as `amount: 194 → 294` or `note removed`."""
-    match old, new:
-        case dict(), dict():
-            child_paths = {name: f"{path}.{name}" if path else name for name in (*old, *new)}
-        case list(), list():
-            child_paths = {index: f"{path}[{index}]" for index in range(max(len(old), len(new)))}
-            old = dict(enumerate(old))
-            new = dict(enumerate(new))
-        case _:
-            if dump_exact_json(old) != dump_exact_json(new):
-                yield f"{path or 'value'}: {format_value_change(dump_exact_json(old), dump_exact_json(new))}"
-            return
-    for name, child_path in child_paths.items():
-        if name not in new:
-            yield f"{child_path} removed"
-        elif name not in old:
-            yield f"{child_path} added: {shorten_value(dump_exact_json(new[name]))}"
-        else:
-            yield from changed_fields(old[name], new[name], child_path)
-
-
-def format_value_change(old: str, new: str) -> str:
-    """Format a change as `194 → 294`, shortening long texts to the part where they start to differ."""
-    common_length = next(
-        (index for index, character in enumerate(old) if new[index : index + 1] != character), len(old)
-    )
-    if max(len(old), len(new)) > _MAX_TEXT_LENGTH and common_length > _MAX_TEXT_LENGTH // 2:
-        old, new = (f"…{text[common_length - _CONTEXT_LENGTH :]}" for text in (old, new))
-    return f"{shorten_value(old)} → {shorten_value(new)}"
-
-
-def shorten_value(text: str) -> str:
-    """Truncate a text with an ellipsis if it is too long for a change summary."""
-    return text if len(text) <= _MAX_TEXT_LENGTH else f"{text[: _MAX_TEXT_LENGTH - 1]}…"

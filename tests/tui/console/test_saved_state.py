@@ -123,6 +123,17 @@ async def test_sort_order_and_command_history_survive_a_console_restart():
 
 
 @pytest.mark.slow
+async def test_latest_choice_of_record_columns_survives_a_console_restart():
+    async with started() as running:
+        running.app.state.memory.note_fields("orders", ".status")
+        running.app.state.memory.note_fields("payments", ".amount")
+    async with started(HOUR) as running:
+        running.app.state.memory.note_fields("payments", "")
+    async with started(2 * HOUR) as running:
+        assert list(map(running.app.state.memory.fields_for, ("orders", "payments"))) == [".status", ""]
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("screen", ["topics", "partitions", "brokers", "groups"])
 async def test_saved_sort_is_announced_and_stays_cleared(screen):
     async with started() as running:

@@ -11,13 +11,14 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
 from ktui.tui.console.saved.fingerprint import Fingerprint
 from ktui.tui.console.saved.history import Period, join_runs, with_history
-from ktui.tui.console.saved.run import Run, Sort, SortChoice
+from ktui.tui.console.saved.run import FieldChoice, Run, Sort, SortChoice
 from ktui.tui.console.saved.store import RunStore
 
 if TYPE_CHECKING:
     from ktui.adapters.live.state_publisher import ClusterState
 
 MAX_COMMANDS: Final = 100
+MAX_FIELD_CHOICES: Final = 200
 SAVE_INTERVAL_S: Final = 5.0
 IDLE_SAVE_INTERVAL_S: Final = 60.0
 """The interval at which an unchanged run is saved, so that the gap after a killed console is not overstated."""
@@ -29,7 +30,7 @@ _Loaded = tuple[Sequence[Run], tuple[EventGroup, ...], tuple[Period, ...]]
 
 
 class ConsoleMemory:
-    """The events, sort orders and commands of this run and of earlier ones. Without a `root`, nothing is saved."""
+    """The events, commands and display choices of this run and earlier ones. Without a `root`, nothing is saved."""
 
     def __init__(self, root: Path | None, clock: Callable[[], float]) -> None:
         self._root = root
@@ -50,6 +51,7 @@ class ConsoleMemory:
         self._sorts: dict[str, SortChoice] = {}
         self._sorts_to_restore: dict[str, Sort] = {}
         self._commands: dict[str, float] = {}
+        self._fields: dict[str, FieldChoice] = {}
 
     def follow(self, state: ClusterState) -> None:
         """Note the newest events, and start loading the earlier runs once the cluster is identified."""
@@ -66,6 +68,7 @@ class ConsoleMemory:
                 since = max(since, self._clock())
                 self._sorts = {}
                 self._commands = {}
+                self._fields = {}
             store = self._store = RunStore(self._root, cluster_id)
             self._cluster_id = cluster_id
             self._started_at = since
@@ -120,6 +123,8 @@ class ConsoleMemory:
         self._sorts = sorts | self._sorts
         used = (item for run in runs for item in run.commands.items())
         self._commands = dict(sorted(used, key=lambda item: item[1])) | self._commands
+        chosen = (item for run in runs for item in run.fields.items())
+        self._fields = dict(sorted(chosen, key=lambda item: item[1])) | self._fields
 
     def _save(self, *, has_ended: bool) -> None:
         if self._store is None:
@@ -135,6 +140,7 @@ class ConsoleMemory:
             dict(self._sorts),
             commands,
             Fingerprint.of(self._snapshot),
+            dict(sorted(self._fields.items(), key=lambda item: item[1])[-MAX_FIELD_CHOICES:]),
         )
         self._saving = self._worker.submit(self._store.save, run)
 
@@ -154,6 +160,15 @@ class ConsoleMemory:
     def note_command(self, text: str) -> None:
         self._commands[text] = self._clock()
         self._has_changes = True
+
+    def note_fields(self, topic: str, fields: str) -> None:
+        self._fields[topic] = FieldChoice(self._clock(), fields)
+        self._has_changes = True
+
+    def fields_for(self, topic: str) -> str:
+        """Return the columns that the user chose for a topic's records, or an empty string."""
+        choice = self._fields.get(topic)
+        return "" if choice is None else choice.fields
 
     def note_sort(self, table: str, sort: Sort | None) -> None:
         self._sorts_to_restore.pop(table, None)

@@ -23,6 +23,13 @@ class SortChoice(NamedTuple):
     sort: Sort | None
 
 
+class FieldChoice(NamedTuple):
+    """The columns that the user chose for a topic's records, as a list of fields. It is empty for automatic ones."""
+
+    chosen_at: float
+    fields: str
+
+
 @frozen
 class Run:
     """One run of the console. Times are in seconds since the epoch."""
@@ -37,3 +44,5 @@ class Run:
     commands: Mapping[str, float] = field(default_factory=dict)
     """The time when each command was last entered, including those of earlier runs."""
     fingerprint: Fingerprint = NO_FINGERPRINT
+    fields: Mapping[str, FieldChoice] = field(default_factory=dict)
+    """The columns of the record list by topic, including those of earlier runs."""

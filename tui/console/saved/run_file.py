@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Annotated, Final, Literal
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, field
 from msgspec.structs import astuple
 
 from ktui.adapters.cluster.events import SourceName, Stamp
@@ -15,7 +15,7 @@ from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.console.saved.fingerprint import NO_FINGERPRINT, Fingerprint
-from ktui.tui.console.saved.run import MAX_GROUPS, Run, Sort, SortChoice
+from ktui.tui.console.saved.run import MAX_GROUPS, FieldChoice, Run, Sort, SortChoice
 
 MAX_GROUP_ENTRIES: Final = 500
 MAX_ENTRIES: Final = 4_000
@@ -71,6 +71,7 @@ class SavedRun(Struct, omit_defaults=True):
     commands: dict[str, _Time]
     events: list[_SavedGroup]
     fingerprint: _SavedFingerprint | None = None
+    fields: dict[str, tuple[_Time, str]] = field(default_factory=dict)
 
 
 def encode_run(run: Run) -> SavedRun:
@@ -84,6 +85,7 @@ def encode_run(run: Run) -> SavedRun:
         commands=dict(run.commands),
         events=list(_encode_groups(reversed(run.groups[-MAX_GROUPS:])))[::-1],
         fingerprint=_SavedFingerprint(*run.fingerprint) if any(run.fingerprint) else None,
+        fields=dict(run.fields),
     )
 
 
@@ -140,6 +142,7 @@ def decode_run(saved: SavedRun) -> Run:
         {_current_table_name(table): SortChoice(*choice) for table, choice in saved.sorts.items()},
         {text: at for text, at in saved.commands.items() if text.isprintable()},
         Fingerprint(*astuple(saved.fingerprint)) if saved.fingerprint else NO_FINGERPRINT,
+        {topic: FieldChoice(*choice) for topic, choice in saved.fields.items()},
     )
 
 

@@ -1,36 +1,32 @@
-"""Shows the fields that a topic's JSON values have in common as columns, and the rest of each value as text."""
+"""Shows the fields of JSON values as columns, and the rest of each value as text."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
-from typing import Final
+from dataclasses import field, replace
+from typing import Final, NamedTuple
 
+from ktui.adapters.records.query_spec import RecordField
 from ktui.frozen import frozen
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
-from ktui.widgets.text.fitting import fit, text_width
+from ktui.widgets.text.fitting import cut_start, fit, text_width
 
 Path = tuple[str, ...]
+ColumnKey = Path | RecordField
+"""A field that was found in the values, or one that the user or the filter has named."""
 
 MAX_PARSED_BYTES: Final = 8 << 10
 """The size of the largest value that is parsed. A whole screen of values may arrive ten times per second."""
-_MAX_DEPTH: Final = 2
-_MAX_COLUMN_WIDTH: Final = 24
-_GAP: Final = 2
-_MIN_REST_WIDTH: Final = 12
-"""The number of cells reserved for the fields that have no column."""
-_RESERVE_FROM_WIDTH: Final = 60
-"""The total width from which cells are reserved for the fields that have no column."""
-_MIN_SHARE: Final = 0.8
-"""The fraction of the records that must have a field for it to get a column."""
-_MIN_CONSTANT_SAMPLES: Final = 5
-"""The number of records needed to conclude that a field always has the same value."""
+MAX_COLUMN_WIDTH: Final = 24
+GAP: Final = 2
+MIN_REST_WIDTH: Final = 12
+"""The number of cells needed to show the fields that have no column."""
+_MAX_DEPTH: Final = 6
+_MIN_COLUMN_WIDTH: Final = 4
 _MAX_SHOWN_DEPTH: Final = 50
 """The JSON parser accepts more levels than a recursive function can format."""
-_OPERATION: Final = ("op",)
-"""The field that says whether a Debezium event is an insert, an update or a delete. It follows the whole row."""
 
 
 class NumberLiteral(str):
@@ -52,107 +48,133 @@ def parse_json_object(text: str) -> Mapping[str, object] | None:
     return parsed if isinstance(parsed, dict) else None
 
 
+class Row(NamedTuple):
+    """The fields of one record, as they are displayed."""
+
+    topic: str
+    key: str
+    content: Mapping[str, object] | None
+    """The value, or None if it is not a small JSON object."""
+    values: Mapping[ColumnKey, object]
+
+    @classmethod
+    def of(
+        cls, topic: str, key: str, content: Mapping[str, object] | None, named: Mapping[ColumnKey, object]
+    ) -> Row:
+        """Create a row with every field of `content`, and with the values of the named fields."""
+        values: dict[ColumnKey, object] = dict(leaf_fields(content or {}))
+        values.update(named)
+        return cls(topic, key, content, values)
+
+    def repeats_key(self, path: Path) -> bool:
+        """Return whether a field's value equals the record's key."""
+        value = self.values.get(path)
+        return isinstance(value, str) and value == self.key
+
+    def has_object(self, path: Path) -> bool:
+        """Return whether the value has an object at this path."""
+        found: object = self.content
+        for name in path:
+            found = found.get(name) if isinstance(found, dict) else None
+        return isinstance(found, dict)
+
+
 @frozen
 class JsonColumn:
-    """A column that shows one field of the records' JSON values."""
+    """A column that shows one field of the records."""
 
-    path: Path
+    key: ColumnKey
     title: str
     width: int
     is_number: bool
+    prefix: str = ""
+    """The start that all values shared when the column was chosen. An ellipsis replaces it."""
+    is_cut: bool = False
+    """Whether the values were already too long when the column was chosen, so that it never grows."""
 
-    def cell(self, value: object) -> TextRun:
-        """Format a value to the column's width, right-aligned in a numeric column."""
-        align = Align.RIGHT if self.is_number else Align.LEFT
-        return TextRun(fit(safe(format_json_value(value)), self.width, align))
+    @property
+    def align(self) -> Align:
+        return Align.RIGHT if self.is_number else Align.LEFT
+
+    def text(self, row: Row) -> str:
+        """Format the row's value, or return an empty string if it has none."""
+        text = format_json_value(row.values.get(self.key, ""))
+        is_shortened = self.prefix and text.startswith(self.prefix) and text != self.prefix
+        return safe(f"…{text.removeprefix(self.prefix)}" if is_shortened else text)
+
+    def needed_width(self, rows: Sequence[Row]) -> int:
+        """Return the display width of the widest value."""
+        return max((text_width(self.text(row)) for row in rows), default=0)
 
 
 @frozen
 class JsonColumns:
-    """The set of columns that JSON values are displayed in.
-
-    `dropped` holds the fields that are hidden because they only repeat the record's key.
-    """
+    """The set of columns that JSON values are displayed in."""
 
     columns: tuple[JsonColumn, ...] = ()
-    dropped: frozenset[Path] = frozenset()
+    repeats_key: frozenset[Path] = frozenset()
+    """The fields that are hidden wherever they only repeat the record's key."""
+    constants: Mapping[Path, str] = field(default_factory=dict)
+    """The fields that are hidden wherever they have their usual value."""
     room: int = 0
     """The width available for the columns and the rest of a value, in cells."""
+    minor: frozenset[Path] = frozenset()
+    """The IDs and timestamps, which follow the other fields that have no column."""
+    is_chosen: bool = False
+    """Whether the user has chosen the columns. They then all stay, and nothing else is shown."""
 
     def __bool__(self) -> bool:
-        return bool(self.columns)
+        return bool(self.columns or self.constants)
+
+    @property
+    def named_fields(self) -> list[RecordField]:
+        return [column.key for column in self.columns if isinstance(column.key, RecordField)]
 
     def heading(self) -> str:
         """Return the column titles as one aligned line."""
-        titles = (
-            fit(column.title, column.width, Align.RIGHT if column.is_number else Align.LEFT)
-            for column in self.columns
-        )
-        return (" " * _GAP).join(titles)
+        titles = (fit(cut_start(each.title, each.width), each.width, each.align) for each in self.columns)
+        return (" " * GAP).join(titles)
 
-    def cells(self, content: Mapping[str, object], key: str) -> Line:
-        """Format a JSON object with each field in its column, followed by the remaining fields if they fit."""
-        values = dict(_scalar_fields(content))
-        runs: list[TextRun] = []
-        for column in self.columns:
-            runs += [column.cell(values.pop(column.path, "")), TextRun(" " * _GAP)]
-        if self.room - self.field_width < _MIN_REST_WIDTH:
+    def cells(self, row: Row) -> Line:
+        """Format a row with each field in its column, followed by the remaining fields if they fit."""
+        runs = [
+            TextRun((" " * GAP).join(fit(each.text(row), each.width, each.align) for each in self.columns))
+        ]
+        if self.is_chosen or row.content is None or self.room - self.field_width < MIN_REST_WIDTH:
             return tuple(runs)
-        hidden = {column.path for column in self.columns}
-        hidden |= {path for path in self.dropped if _equals_key(values.get(path), key)}
-        rest = _remove_fields(content, hidden)
-        return (*runs, TextRun(safe(format_json_value(rest)), Tone.MUTED)) if rest else tuple(runs)
+        hidden = {column.key for column in self.columns} | set(filter(row.repeats_key, self.repeats_key))
+        hidden.update(
+            path
+            for path, usual in self.constants.items()
+            if path in row.values and format_json_value(row.values[path]) == usual
+        )
+        if rest := _rest(row.content, hidden, self.minor):
+            runs.append(TextRun(" " * GAP * bool(self.columns) + safe(format_json_value(rest)), Tone.MUTED))
+        return tuple(runs)
 
     @property
     def field_width(self) -> int:
         """Return the combined width of the columns, including the gap after each."""
-        return sum(column.width + _GAP for column in self.columns)
+        return sum(column.width + GAP for column in self.columns)
 
-    def widened(self, contents: Sequence[Mapping[str, object]], room: int) -> JsonColumns:
-        """Return the columns widened to fit `contents`, without the trailing columns that then exceed `room`."""
-        leaves = [dict(_scalar_fields(content)) for content in contents]
-        columns = tuple(
-            replace(column, width=max(column.width, _field_width(column.path, leaves)))
-            for column in self.columns
-        )
-        wide = replace(self, columns=columns, room=room)
-        while wide.field_width - _GAP > room and wide.columns:
-            wide = replace(wide, columns=wide.columns[:-1])
+    def widened(self, rows: Sequence[Row], room: int) -> JsonColumns:
+        """Return the columns widened to fit `rows`, as far as `room` allows."""
+        widths = [max(column.width, self._wanted_width(column, rows, room)) for column in self.columns]
+        while widths and sum(widths) + GAP * (len(widths) - 1) > room:
+            if not self.is_chosen:
+                widths.pop()
+            elif (widest := max(widths)) > _MIN_COLUMN_WIDTH:
+                widths[widths.index(widest)] -= 1
+            else:
+                break
+        columns = (replace(column, width=width) for column, width in zip(self.columns, widths, strict=False))
+        wide = replace(self, columns=tuple(columns), room=room)
         return self if wide == self else wide
 
-
-def choose_columns(records: Sequence[tuple[str, Mapping[str, object] | None]], room: int) -> JsonColumns:
-    """Choose the columns that fit in `room` cells for the fields that most of the records share.
-
-    Each record is given as its key and its parsed JSON value.
-    """
-    contents = [dict(_scalar_fields(content)) for _, content in records if content is not None]
-    if not contents or len(contents) < _MIN_SHARE * len(records):
-        return JsonColumns()
-    keys = [key for key, content in records if content is not None]
-    shared = [path for path in _distinct_paths(contents) if _is_shared(path, contents)]
-    dropped = frozenset(
-        path
-        for path in shared
-        if all(_equals_key(fields.get(path), key) for fields, key in zip(contents, keys, strict=True))
-    )
-    candidates = sorted(
-        (path for path in shared if path not in dropped),
-        key=lambda path: (_is_constant(path, contents), path != _OPERATION),
-    )
-    names = [path[-1] for path in shared]
-    columns: list[JsonColumn] = []
-    remaining = room + _GAP - (_MIN_REST_WIDTH if room >= _RESERVE_FROM_WIDTH else 0)
-    for path in candidates:
-        title = path[-1] if names.count(path[-1]) == 1 and path[-1] != "id" else ".".join(path)
-        width = max(text_width(title), _field_width(path, contents))
-        if width <= _MAX_COLUMN_WIDTH and width + _GAP <= remaining:
-            is_number = all(isinstance(fields.get(path), NumberLiteral | None) for fields in contents)
-            columns.append(JsonColumn(path, safe(title), width, is_number))
-            remaining -= width + _GAP
-    order = {path: index for index, path in enumerate(shared)}
-    columns.sort(key=lambda column: order[column.path])
-    return JsonColumns(tuple(columns), dropped, room)
+    def _wanted_width(self, column: JsonColumn, rows: Sequence[Row], room: int) -> int:
+        if column.is_cut:
+            return column.width
+        return min(column.needed_width(rows), room if self.is_chosen else MAX_COLUMN_WIDTH)
 
 
 def format_json_value(value: object) -> str:
@@ -182,54 +204,27 @@ def _format_nested(value: object, depth: int = 0) -> str:
     return format_json_value(value)
 
 
-def _scalar_fields(content: Mapping[str, object], parent: Path = ()) -> Iterator[tuple[Path, object]]:
-    """Yield the path and value of each scalar field, down to the maximum column depth."""
+def leaf_fields(content: Mapping[str, object], parent: Path = ()) -> Iterator[tuple[Path, object]]:
+    """Yield the path and value of each field that is not an object, down to the maximum column depth."""
     for name, value in content.items():
         path = (*parent, name)
         if isinstance(value, dict) and len(path) < _MAX_DEPTH:
-            yield from _scalar_fields(value, path)
-        elif not isinstance(value, dict | list):
+            yield from leaf_fields(value, path)
+        else:
             yield path, value
 
 
-def _distinct_paths(contents: Sequence[Mapping[Path, object]]) -> list[Path]:
-    """Return the field paths of all the objects, in order of first appearance."""
-    return list(dict.fromkeys(path for content in contents for path in content))
-
-
-def _is_shared(path: Path, contents: Sequence[Mapping[Path, object]]) -> bool:
-    """Return whether enough of the objects have the field for it to get a column."""
-    return sum(path in content for content in contents) >= _MIN_SHARE * len(contents)
-
-
-def _is_constant(path: Path, contents: Sequence[Mapping[Path, object]]) -> bool:
-    """Return whether the field has the same value in all the objects, given enough of them to judge."""
-    return (
-        len(contents) >= _MIN_CONSTANT_SAMPLES
-        and len({format_json_value(content.get(path)) for content in contents}) == 1
-    )
-
-
-def _equals_key(value: object, key: str) -> bool:
-    """Return whether a field's value is a string that equals the record's key."""
-    return isinstance(value, str) and value == key
-
-
-def _field_width(path: Path, contents: Sequence[Mapping[Path, object]]) -> int:
-    """Return the display width of the field's widest value."""
-    widths = (text_width(safe(format_json_value(content[path]))) for content in contents if path in content)
-    return max(widths, default=0)
-
-
-def _remove_fields(content: Mapping[str, object], hidden: set[Path], parent: Path = ()) -> dict[str, object]:
-    """Return a copy of a JSON object without the `hidden` paths, and without nested objects that end up empty."""
+def _rest(
+    content: Mapping[str, object], hidden: set[ColumnKey], minor: frozenset[Path], parent: Path = ()
+) -> dict[str, object]:
+    """Return a JSON object with the `minor` paths last, and without the `hidden` ones or emptied objects."""
     remaining: dict[str, object] = {}
-    for name, value in content.items():
+    for name, value in sorted(content.items(), key=lambda item: (*parent, item[0]) in minor):
         path = (*parent, name)
         if path in hidden:
             continue
         if isinstance(value, dict) and len(path) < _MAX_DEPTH:
-            value = _remove_fields(value, hidden, path)
+            value = _rest(value, hidden, minor, path)
             if not value:
                 continue
         remaining[name] = value

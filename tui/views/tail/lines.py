@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
@@ -12,10 +12,11 @@ from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.records.account import START_GAPS, GapKind
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
+from ktui.adapters.records.decoding.plain import decode_prefix
 from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.filters.wider import suggest_wider
 from ktui.adapters.records.matching.example_key import EXAMPLE
+from ktui.adapters.records.query_spec import RecordField
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
 from ktui.adapters.records.tail_start import (
@@ -34,14 +35,10 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.tail.binary_keys import LEADING_ZEROS, SharedKeyParts
+from ktui.tui.views.tail.column_choice import choose_columns, chosen_columns
 from ktui.tui.views.tail.formats import console_hint
-from ktui.tui.views.tail.json_columns import (
-    MAX_PARSED_BYTES,
-    JsonColumns,
-    choose_columns,
-    format_json_value,
-    parse_json_object,
-)
+from ktui.tui.views.tail.json_columns import JsonColumns, Row, format_json_value, parse_json_object
+from ktui.tui.views.tail.row_fields import read_fields, value_object
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
@@ -50,15 +47,11 @@ TOO_LARGE: Final = "The value is too large to copy. Open the record and press ct
 TIME_WIDTH: Final = 12
 _GAP: Final = "  "
 _HEADINGS: Final = ("TIME", "P", "OFFSET", "KEY", "VALUE")
-_SETTLED_SAMPLE_SIZE: Final = 20
-"""The number of records after which the choice of columns is final, so that they do not change while being read."""
 _MIN_KEY_WIDTH: Final = 6
 _MAX_PARSED_KEY_LENGTH: Final = 256
 _LINE_BREAKS: Final = re.compile(r"\s*[\r\n]\s*")
 _DECODE_WARNING: Final = TextRun("▲ ", Tone.WARN)
 """The symbol in front of a value that was not fully decoded. The record's page gives the reason."""
-_TYPE_COLUMN: Final = "record"
-"""The title of the column that shows the type of each record."""
 _ABBREVIATE_FROM: Final = 10_000
 _MAX_CACHED_LINES: Final = 400
 _MAX_NUMBER_BYTES: Final = 8
@@ -81,6 +74,7 @@ ABOUT: Final = HelpPage(
     (
         ("filter", "filter by key, value, header, partition or time"),
         ("from", "choose where to start reading"),
+        ("fields", "choose the columns"),
         ("open", "show the full record"),
         ("trace", "search other topics for this key or trace ID"),
     ),
@@ -102,8 +96,11 @@ class TailLineFormatter:
     offset_width: int = len(_HEADINGS[2])
     partition_width: int = 1
     columns: JsonColumns = field(default_factory=JsonColumns)
-    _judged: int = 0
-    """The number of records that the columns were chosen from."""
+    chosen_fields: tuple[RecordField, ...] = ()
+    """The columns that the user has chosen, if any."""
+    filter_fields: tuple[RecordField, ...] = ()
+    are_columns_frozen: bool = False
+    """Whether the choice of columns is final, so that they do not change while being read."""
     _shared_parts: SharedKeyParts = field(
         default_factory=SharedKeyParts, init=False, repr=False, compare=False
     )
@@ -147,44 +144,33 @@ class TailLineFormatter:
         self._fit_columns(records)
 
     def _fit_columns(self, records: Sequence[Record]) -> None:
-        """Choose the JSON columns from the records, or only widen them once the choice is final."""
-        contents = [self.json_fields(record) for record in records]
-        available = self.width - self._value_column_start
-        # A short screen never shows enough records to settle the choice.
-        if self.columns and self._judged >= min(_SETTLED_SAMPLE_SIZE, len(records)):
-            self.columns = self.columns.widened(
-                [content for content in contents if content is not None], available
-            )
+        """Choose the columns from the records, or only widen them once the choice is final."""
+        room = self.width - self._value_column_start
+        if self.columns and self.are_columns_frozen:
+            self.columns = self.columns.widened(self._rows(records, self.columns.named_fields), room)
+        elif self.chosen_fields:
+            self.columns = chosen_columns(self._rows(records, self.chosen_fields), room, self.chosen_fields)
         else:
-            self._judged = len(records)
-            keys = [self.decode_key(record).text for record in records]
-            self.columns = choose_columns(list(zip(keys, contents, strict=True)), available)
+            with_values = [record for record in records if record.value is not None]
+            self.columns = choose_columns(
+                self._rows(with_values, self.filter_fields), room, self.filter_fields
+            )
+
+    def _rows(self, records: Sequence[Record], fields: Sequence[RecordField]) -> list[Row]:
+        """Read the named fields of the records, and all fields of their values if the columns are automatic."""
+        named = read_fields(records, fields, self.decoder)
+        if self.chosen_fields:
+            return [Row("", "", None, values) for values in named]
+        return [
+            Row.of(record.topic, self.decode_key(record).text, value_object(record, self.decoder), values)
+            for record, values in zip(records, named, strict=True)
+        ]
 
     @property
     def _value_column_start(self) -> int:
         """Return the number of cells to the left of the value column."""
         widths = (TIME_WIDTH, self.partition_width, self.offset_width, self.key_width)
         return sum(widths) + len(widths) * len(_GAP)
-
-    def json_fields(self, record: Record) -> Mapping[str, object] | None:
-        """Return the fields of the record's value with masking applied, or None if it is not a small JSON object."""
-        value = record.value
-        if value is None or record.cut:
-            return None
-        has_format = self.decoder.has_format(record, RecordPart.VALUE)
-        # Most of a Connect envelope is its schema.
-        if len(value) > MAX_PARSED_BYTES and not (has_format and value[:1] == b"{"):
-            return None
-        if not has_format and self.decoder.is_plain(record.topic, record.headers):
-            return parse_json_object(decode_text(value)) if value[:1] == b"{" else None
-        decoded = self.decoder.read_part(record, RecordPart.VALUE)
-        is_small = decoded.is_by_schema or len(decoded.text) <= MAX_PARSED_BYTES
-        fields = parse_json_object(decoded.text) if decoded.is_json and is_small else None
-        return (
-            {_TYPE_COLUMN: decoded.short_type, **fields}
-            if fields is not None and decoded.type_name
-            else fields
-        )
 
     def heading(self) -> Line:
         """Return the line of column headings."""
@@ -254,12 +240,14 @@ class TailLineFormatter:
         """Format the record's value as JSON columns or as one line of text, or as a placeholder if it is null
         or empty.
         """
+        if self.columns:
+            (row,) = self._rows([record], self.columns.named_fields)
+            if row.content is not None or self.columns.is_chosen:
+                return self.columns.cells(row)
         if record.value is None:
             return (TextRun(ABSENT, Tone.MUTED),)
         if not record.value and not record.cut:
             return (TextRun(EMPTY, Tone.MUTED),)
-        if self.columns and (content := self.json_fields(record)) is not None:
-            return self.columns.cells(content, self.decode_key(record).text)
         is_plain = (
             self.decoder.is_plain(record.topic, record.headers) and len(record.value) > _MAX_NUMBER_BYTES
         )

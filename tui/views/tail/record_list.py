@@ -2,16 +2,25 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.query_spec import RecordField
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.views.tail.key_history import has_every_record_of_its_keys, key_changes
 from ktui.tui.views.tail.lines import RecordLines, TailLineFormatter, empty_list_message
 from ktui.tui.views.tail.record_text import RecordDisplayOptions
+from ktui.tui.views.tail.row_fields import complete_fields, fields_in_filter
 from ktui.tui.views.tail.run import EMPTY_WINDOW, find_line_number, record_identity
 from ktui.tui.views.tail.schema_links import decoded_schemas
 from ktui.tui.views.tail.search_lines import SearchLineFormatter
 from ktui.tui.views.tail.split_pane import ListAndRecord, format_position
+
+_COMPLETION_RECORDS = 50
+"""The number of records around the cursor whose fields are offered as completions."""
 
 
 class RecordList:
@@ -32,6 +41,8 @@ class RecordList:
         self._pane_number: int | None = None
         """The line number that this record had when it was shown."""
         self._shows_tombstone = False
+        self._is_unbroken = False
+        """Whether the list has every record of its keys, from the first one listed."""
 
     def reset(self, *, is_search: bool) -> None:
         """Clear the list for a new topic or for a search of several topics."""
@@ -88,8 +99,44 @@ class RecordList:
         position = "" if self._lines.is_following else position
         self._shows_tombstone = self._is_tombstone(record)
         options = RecordDisplayOptions(self._decoder, state.times, is_tombstone=self._shows_tombstone)
-        self._panes.show_record(record, position, options, state.now())
+        changes = None
+        if self._pane_number is not None and self._panes.shows_record:
+            changes = key_changes(window, self._pane_number, self._decoder, is_unbroken=self._is_unbroken)
+        self._panes.show_record(record, position, options, state.now(), changes)
         state.schemas_met.update(decoded_schemas(record, self._decoder) if record is not None else ())
+
+    def freeze_columns(self) -> None:
+        """Keep the current columns until the filter changes."""
+        if self.formatter is not None:
+            self.formatter.are_columns_frozen = True
+
+    def complete_fields(self, typed: str) -> list[str]:
+        """Complete a list of fields from the records around the cursor."""
+        shown = self._lines.shown
+        window = shown.window if isinstance(shown, RecordLines) else EMPTY_WINDOW
+        end = min(window.end, (self._lines.cursor or 0) + _COMPLETION_RECORDS // 2)
+        return complete_fields(typed, window.between(end - _COMPLETION_RECORDS, end), self._decoder)
+
+    def _chosen_fields(self, topic: str) -> tuple[RecordField, ...]:
+        """Return the columns that the user has chosen for a topic. A saved choice that is invalid counts as none."""
+        with suppress(ValueError):
+            if text := self._state.memory.fields_for(topic):
+                return parse_fields(text)
+        return ()
+
+    def _fit_columns(self, formatter: TailLineFormatter, view: TailSnapshot) -> None:
+        """Fit the columns to the newest records. Another filter or choice of fields starts them over."""
+        chosen = self._chosen_fields(view.spec.topic)
+        if self.revision != view.filter_revision or chosen != formatter.chosen_fields:
+            formatter.chosen_fields = chosen
+            formatter.are_columns_frozen = False
+        formatter.filter_fields = fields_in_filter(view.spec.filter)
+        if isinstance(formatter, SearchLineFormatter):
+            formatter.widen_topic_column(view)
+        window = view.window
+        height = self._lines.size.height
+        formatter.widen(window.between(window.end - max(1, height), window.end))
+        formatter.are_columns_frozen |= 0 < height <= len(window)
 
     def stop_following(self, view: TailSnapshot | None) -> None:
         """Stop following new records, and put the cursor on the selected record."""
@@ -122,9 +169,10 @@ class RecordList:
         formatter = self.formatter or self._reset_formatter()
         layout = formatter.layout if self._decoder.samples == view.samples else None
         self._decoder.samples = view.samples
-        formatter.widen(window.between(window.end - max(1, lines.size.height), window.end))
-        if isinstance(formatter, SearchLineFormatter):
-            formatter.widen_topic_column(view)
+        self._fit_columns(formatter, view)
+        if (is_unbroken := has_every_record_of_its_keys(view)) != self._is_unbroken:
+            self._is_unbroken = is_unbroken
+            self.in_full = None
         self._panes.show_heading(formatter.heading() if len(window) else ())
         lines.empty_text = empty_list_message(view, self._state.key("from"))
         shown = lines.shown

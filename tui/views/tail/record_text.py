@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from enum import StrEnum
+from itertools import groupby
+from operator import itemgetter
 from typing import Final
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
@@ -29,6 +32,7 @@ INITIAL_VALUE_BYTES: Final = 16 << 10
 """The number of bytes of a value that are shown at first."""
 MAX_VALUE_BYTES: Final = 1 << 20
 """The maximum number of bytes of a value that are ever shown. An export contains the whole value."""
+MATCH_TONE: Final = Tone.BADGE_YELLOW
 _MAX_HEADERS: Final = 1_000
 _MAX_HEADER_BYTES: Final = 4_096
 _LABEL_WIDTH: Final = 11
@@ -71,6 +75,8 @@ class RecordDisplayOptions:
     width: int = 80
     is_tombstone: bool = False
     """Whether the record deletes its key from a compacted topic."""
+    search: str = ""
+    """The text to highlight on the record's page, in any case."""
 
     def decode_value(self, record: Record) -> DecodedText:
         """Decode the record's whole value."""
@@ -97,8 +103,24 @@ def record_lines(record: Record, options: RecordDisplayOptions, why: str) -> tup
 
     `why` explains why the record is in its partition.
     """
+    lines = _page_lines(record, options, why)
+    if options.search:
+        pattern = re.compile(re.escape(options.search), re.IGNORECASE)
+        lines = (_highlight(line, pattern) for line in lines)
+    return tuple(piece for line in lines for piece in _hard_wrap(line, options.width))
+
+
+def _highlight(line: Line, pattern: re.Pattern[str]) -> Line:
+    """Give the matches in a line `MATCH_TONE`. A match can span several runs."""
+    text = "".join(run.text for run in line)
+    marked = {index for match in pattern.finditer(text) for index in range(*match.span())}
+    if not marked:
+        return line
+    tones = (run.tone for run in line for _ in run.text)
+    cells = ((MATCH_TONE if index in marked else tone, text[index]) for index, tone in enumerate(tones))
     return tuple(
-        piece for line in _page_lines(record, options, why) for piece in _hard_wrap(line, options.width)
+        TextRun("".join(character for _, character in group), tone)
+        for tone, group in groupby(cells, key=itemgetter(0))
     )
 
 
@@ -180,44 +202,59 @@ def _format_age(record: Record, now: float) -> str:
 
 
 def _page_lines(record: Record, options: RecordDisplayOptions, partition_reason: str) -> Iterator[Line]:
-    """Yield the unwrapped lines of a record's page: metadata, key, headers and value."""
+    """Yield the unwrapped lines of a record's page. The headers come last, so that the value starts in view."""
+    headers = options.decoder.masked_headers(record)
+    parts = f"key, value and {counted(len(headers), 'header')} below" if headers else "key and value"
     yield _labelled_line("time", describe_timestamp(record, options.times))
-    yield _labelled_line("size", f"{size_with_unit(record.size)} (key, value and headers)")
+    yield _labelled_line("size", f"{size_with_unit(record.size)} ({parts})")
     yield _labelled_line("partition", partition_reason)
-    yield ()
-    key = options.decode_key(record)
-    yield _section_heading("key", key, record.key)
-    yield from _plain_text_lines(_truncate(key.text, options.most_bytes), key)
-    yield from _alternative_decodings(record.key, key)
-    yield ()
-    yield from _header_lines(options.decoder.masked_headers(record), options.decoder)
+    yield from _key_lines(record, options)
     value = options.decode_value_prefix(record)
-    yield (*_section_heading("value", value, record.value), *_mode_selector(options, value))
+    is_truncated = _omitted_in_mode(record, value, options) > 0
+    truncation = (TextRun(f"  truncated ({_more_hint(options)})", Tone.WARN),) if is_truncated else ()
+    yield (*_section_heading("value", value, record.value), *_mode_selector(options, value), *truncation)
     yield from _value_lines(record, value, options)
+    yield from _header_lines(headers, options.decoder)
+
+
+def _key_lines(record: Record, options: RecordDisplayOptions) -> Iterator[Line]:
+    """Yield the key's section, which is one line if the key fits beside its heading."""
+    key = options.decode_key(record)
+    label, *details = _section_heading("key", key, record.key)
+    lines = list(_plain_text_lines(_truncate(key.text, options.most_bytes), key))
+    if len(lines) == 1 and cell_width(joined := (label, *lines[0], TextRun("  "), *details)) <= options.width:
+        yield joined
+    else:
+        yield (label, *details)
+        yield from lines
+    yield from _alternative_decodings(record.key, key)
 
 
 def _value_lines(record: Record, value: DecodedText, options: RecordDisplayOptions) -> Iterator[Line]:
     """Yield the record's value in the selected display mode, with a note if part of it is not shown."""
-    size = len(record.value or b"") + record.cut
+    omitted = _omitted_in_mode(record, value, options)
     if options.mode is ValueMode.HEX and value.shows_bytes and record.value is not None:
-        shown = record.value[: options.most_bytes]
-        yield from ((TextRun(text),) for text in hex_lines(shown))
-        omitted = size - len(shown)
+        yield from ((TextRun(text),) for text in hex_lines(record.value[: options.most_bytes]))
     else:
         text = _truncate(value.text, options.most_bytes)
-        omitted = _omitted_length(record, value, text)
         is_pretty_json = (
             omitted == 0 and options.mode is ValueMode.PRETTY and (value.is_json or is_json(text))
         )
         yield from (map(_json_line, indent_json(text)) if is_pretty_json else _plain_text_lines(text, value))
     yield from _alternative_decodings(record.value, value)
     if omitted > 0:
-        more = (
-            f"… {omitted:,} more (press a to show all)"
-            if options.most_bytes < MAX_VALUE_BYTES
-            else f"… {omitted:,} more (press ^e to export all)"
-        )
-        yield (TextRun(more, Tone.WARN),)
+        yield (TextRun(f"… {omitted:,} more ({_more_hint(options)})", Tone.WARN),)
+
+
+def _more_hint(options: RecordDisplayOptions) -> str:
+    return "press a to show all" if options.most_bytes < MAX_VALUE_BYTES else "press ^e to export all"
+
+
+def _omitted_in_mode(record: Record, value: DecodedText, options: RecordDisplayOptions) -> int:
+    """Return how much of the value the selected display mode leaves out."""
+    if options.mode is ValueMode.HEX and value.shows_bytes and record.value is not None:
+        return max(0, len(record.value) - options.most_bytes) + record.cut
+    return _omitted_length(record, value, _truncate(value.text, options.most_bytes))
 
 
 def _omitted_length(record: Record, value: DecodedText, text: str) -> int:
@@ -293,6 +330,7 @@ def _header_lines(headers: Sequence[tuple[str, bytes | None]], decoder: Decoder)
     """Yield the headers section, with one aligned line per header, or nothing if there are no headers."""
     if not headers:
         return
+    yield ()
     yield (TextRun(f"{'headers':<{_LABEL_WIDTH}}", Tone.TITLE), TextRun(f"{len(headers):,}", Tone.MUTED))
     names = [safe(name) for name, _ in headers[:_MAX_HEADERS]]
     name_width = min(24, max(map(text_width, names)))
@@ -301,7 +339,6 @@ def _header_lines(headers: Sequence[tuple[str, bytes | None]], decoder: Decoder)
         yield (TextRun(f"  {name}{' ' * max(0, name_width - text_width(name))}  ", Tone.ACCENT), shown)
     if len(headers) > _MAX_HEADERS:
         yield (TextRun(f"  … {len(headers) - _MAX_HEADERS:,} more", Tone.WARN),)
-    yield ()
 
 
 def _header_text(name: str, value: bytes, decoder: Decoder) -> str:

@@ -21,12 +21,15 @@ from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.header import header_segments
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.help.view import HelpScreen
 from ktui.tui.views.keys import KeyEntry
 from ktui.tui.views.messages import Navigate, TaskFailed
 from ktui.tui.views.tabs import ScreenTabs
 from ktui.tui.views.tail.export import export_records
+from ktui.tui.views.tail.record_groups import group_lines, groups_at
 from ktui.tui.views.tail.record_text import (
     INITIAL_VALUE_BYTES,
+    MATCH_TONE,
     MAX_VALUE_BYTES,
     RecordDisplayOptions,
     ValueMode,
@@ -38,27 +41,36 @@ from ktui.tui.views.tail.record_text import (
 )
 from ktui.tui.views.tail.run import TailRun
 from ktui.tui.views.tail.schema_links import schema_location
+from ktui.widgets.bars.filter_bar import FilterBar
 from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.forms.dialog import SafeModalScreen
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 MARGINS: Final = 3
 """The width taken by the scrollbar and one space on each side of the text."""
 MAX_COPY_LENGTH: Final = 64 << 10
-KEYS: Final = (
-    ("tab", "pretty/text/hex"), ("← →", "prev/next"), ("a", "show all"), ("y", "copy"), ("^e", "export"),
-    ("esc", "back"),
-)  # fmt: skip
+_CONTEXT_LINES: Final = 2
+"""The number of lines that stay visible above a match."""
 
 
-def _fit_key_hints(keys: list[KeyEntry], last: KeyEntry, width: int) -> list[KeyEntry]:
-    """Drop key hints from the end of `keys` until they fit in `width` together with `last`, which is always kept."""
-    while keys and sum(len(key) + len(title) + 3 for key, title in (*keys, last)) - 2 > width:
+class _PageKey(NamedTuple):
+    """A key of the page, with its label in the key bar and its line in the help."""
+
+    key: str
+    label: str
+    help: str
+    applies: bool = True
+
+
+def _fit_key_hints(keys: list[KeyEntry], last: list[KeyEntry], width: int) -> list[KeyEntry]:
+    """Drop key hints from the end of `keys` until they fit in `width` together with `last`, which are always kept."""
+    while keys and sum(len(key) + len(title) + 3 for key, title in (*keys, *last)) - 2 > width:
         keys.pop()
-    return [*keys, last]
+    return [*keys, *last]
 
 
 class RecordCommand(NamedTuple):
@@ -80,6 +92,11 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         Binding("y", "copy", "Copy", show=False, id="record.copy"),
         Binding("ctrl+e", "export", "Export", show=False, id="record.export"),
         Binding("v", "schema", "Schema", show=False, id="record.schema"),
+        Binding("slash", "find", "Find", show=False, id="filter"),
+        Binding("n", "match(1)", "Next match", show=False, id="record.next_match"),
+        Binding("N", "match(-1)", "Previous match", show=False, id="record.previous_match"),
+        Binding("C", "group", "Open the group", show=False, id="related"),
+        Binding("question_mark,f1", "help", "Help", show=False, id="help"),
         Binding("P", "leave_for('produce')", "Resend", show=False, id="produce"),
         Binding("F", "leave_for('trace')", "Trace", show=False, id="trace"),
         Binding("colon", "leave_for('cmd')", "Command", show=False, id="cmd"),
@@ -100,20 +117,51 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         self._tabs = ScreenTabs()
         self._title = StatusLine(classes="title")
         self._panel = LinesPanel(focusable=True)
+        self._groups = LinesPanel(id="groups")
+        self._find_bar = FilterBar()
+        self._key_bar = KeyBar()
+        self._match = 0
+        """The index of the current match, among the lines that have one."""
         self._previous_on_change = decoder.on_change
 
     def compose(self) -> ComposeResult:
         yield self._header
         yield self._tabs
         yield self._title
+        yield self._groups
         yield self._panel
+        yield self._find_bar
+        yield self._key_bar
+
+    def _page_keys(self) -> list[_PageKey]:
+        """Return the keys that work for this record, most useful first."""
+        state = self._state
         has_schema = schema_location(self.record, self._decoder) is not None
-        more = [("v", "schema")] if has_schema else []
-        if self._state.settings.may_change:
-            more.append((self._state.key("produce"), "resend"))
-        more.append((self._state.key("trace"), "trace"))
-        rest = [key for key in KEYS[2:-1] if "export" not in key or not self._state.settings.is_for_visitor]
-        yield KeyBar(_fit_key_hints([*KEYS[:2], *more, *rest], KEYS[-1], self.app.size.width))
+        has_group = bool(groups_at(self.record, state.groups))
+        is_searching = bool(self._display_options.search)
+        keys = (
+            _PageKey(state.key("filter"), "find", "find text in the record"),
+            _PageKey("n", "next", "go to the next match; N goes to the previous one", is_searching),
+            _PageKey("y", "copy", "copy the value"),
+            _PageKey(state.key("related"), "group", "open the first of the listed groups", has_group),
+            _PageKey("v", "schema", "open the record's schema", has_schema),
+            _PageKey(state.key("produce"), "resend", "edit and resend the record", state.settings.may_change),
+            _PageKey(state.key("trace"), "trace", "search other topics for this key or trace ID"),
+            _PageKey("← →", "prev/next", "show the previous or next record of the partition"),
+            _PageKey("tab", "pretty/text/hex", "show the value as pretty JSON, text or hex"),
+            _PageKey("a", "show all", "show a long value in full"),
+            _PageKey("^e", "export", "export the record to a file", not state.settings.is_for_visitor),
+        )
+        return [key for key in keys if key.applies]
+
+    def action_help(self) -> None:
+        """Show the keys of this page."""
+        keys = (*self._page_keys(), _PageKey("esc", "back", "return to the list"))
+        lines = [(TextRun(f"  {each.key:<6}", Tone.KEY), TextRun(each.help)) for each in keys]
+        legend = "A group that has committed past a record may still have skipped it or failed on it."
+        self.app.push_screen(
+            HelpScreen((*lines, (), *wrap_line((TextRun(legend),), self.size.width - 2)), "record")
+        )
 
     def on_mount(self) -> None:
         self._decoder.on_change = self._schema_loaded
@@ -135,6 +183,14 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         self._tabs.update_tabs(
             self._state, {screen.name for screen in NUMBERED}, (Location(ScreenName.TAIL),)
         )
+        self._draw_groups_and_keys()
+
+    def _draw_groups_and_keys(self) -> None:
+        if (lines := group_lines(self.record, self._state.groups, self._state.now())) != self._groups.lines:
+            self._groups.show(lines)
+        hints = [(each.key, each.label) for each in self._page_keys()]
+        last = [(self._state.key("help"), "help"), ("esc", "back")]
+        self._key_bar.show(_fit_key_hints(hints, last, self.app.size.width))
 
     @on(ScreenTabs.Chosen)
     def _close_for_tab(self) -> None:
@@ -155,12 +211,60 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
 
     def _draw_record(self) -> None:
         """Draw the title and the record at the current width."""
-        note: Line = (TextRun(safe(self._note), Tone.WARN),) if self._note else ()
-        self._title.show([StatusSegment(record_title(self.record)), StatusSegment(note, grow_right=True)])
+        self._draw_title()
+        self._draw_groups_and_keys()
         self._display_options = replace(self._display_options, width=max(20, self.size.width - MARGINS))
         self._panel.show(
             record_lines(self.record, self._display_options, explain_partition(self.record, self._snapshot))
         )
+
+    def _draw_title(self) -> None:
+        note: Line = (TextRun(safe(self._note), Tone.WARN),) if self._note else ()
+        self._title.show([StatusSegment(record_title(self.record)), StatusSegment(note, grow_right=True)])
+
+    def action_find(self) -> None:
+        self._find_bar.open(self._display_options.search)
+
+    @on(FilterBar.FilterChanged)
+    def _keep_from_list(self, event: FilterBar.FilterChanged) -> None:
+        """Keep the text from the application, which would take it for a filter of the list."""
+        event.stop()
+
+    @on(FilterBar.FilterClosed)
+    def _find_submitted(self, event: FilterBar.FilterClosed) -> None:
+        """Search the record, including the part of a long value that was not shown yet."""
+        event.stop()
+        if event.kept:
+            options = self._display_options
+            self._display_options = replace(options, search=event.bar.text, most_bytes=MAX_VALUE_BYTES)
+            self.run_worker(self._find(), group="find", exclusive=True, exit_on_error=False)
+
+    async def _find(self) -> None:
+        await self._draw_full_value()
+        self._match = 0
+        self._draw_groups_and_keys()
+        self.action_match(0)
+
+    def action_match(self, step: int) -> None:
+        """Scroll to the next (1), previous (-1) or current (0) line with a match."""
+        lines = self._panel.lines
+        matches = [number for number, line in enumerate(lines) if any(run.tone is MATCH_TONE for run in line)]
+        if matches:
+            self._match = (self._match + step) % len(matches)
+            self._panel.scroll_to(y=max(0, matches[self._match] - _CONTEXT_LINES), animate=False)
+            self._note = f"Match {self._match + 1:,} of {len(matches):,}"
+        else:
+            self._note = "No match in the text shown." if self._display_options.search else ""
+        self._draw_title()
+
+    def action_group(self) -> None:
+        """Open the first of the listed groups."""
+        if groups := groups_at(self.record, self._state.groups):
+            self.app.post_message(Navigate(Location(ScreenName.GROUP, groups[0].name)))
+            self.dismiss()
+        else:
+            self._note = "No known group consumes this partition."
+            self._draw_title()
 
     def action_mode(self) -> None:
         """Switch to the next display mode of the value, skipping hex if the raw bytes cannot be shown."""

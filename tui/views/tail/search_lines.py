@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -28,10 +27,7 @@ _OFFSET_MIN_WIDTH: Final = 110
 
 @dataclass
 class SearchLineFormatter(TailLineFormatter):
-    """A line formatter for multi-topic searches, which adds the topic and the time since the previous record.
-
-    Values are not split into columns, because different topics have different fields.
-    """
+    """A line formatter for multi-topic searches, which adds the topic and the time since the previous record."""
 
     topic_width: int = len(_TOPIC)
     topics: tuple[str, ...] = ()
@@ -47,18 +43,17 @@ class SearchLineFormatter(TailLineFormatter):
         longest = max(map(len, self.topics), default=0)
         self.topic_width = max(self.topic_width, min(longest, self.width // 4))
 
-    def _fit_columns(self, records: Sequence[Record]) -> None:
-        """Do nothing, because search results have no JSON columns."""
-        return
+    @property
+    def _value_column_start(self) -> int:
+        return len(self._leading_titles)
+
+    @property
+    def _leading_titles(self) -> str:
+        titles = f"{'TIME':<{TIME_WIDTH}}  {'DELTA':>{SINCE_WIDTH}}  {_TOPIC:<{self.topic_width}}  "
+        return f"{titles}{self._partition_and_offset('P', 'OFFSET')}{'KEY':<{self.key_width}}  "
 
     def heading(self) -> Line:
-        titles = f"{'TIME':<{TIME_WIDTH}}  {'DELTA':>{SINCE_WIDTH}}  {_TOPIC:<{self.topic_width}}  "
-        return (
-            TextRun(
-                f"{titles}{self._partition_and_offset('P', 'OFFSET')}{'KEY':<{self.key_width}}  VALUE",
-                Tone.MUTED,
-            ),
-        )
+        return (TextRun(self._leading_titles + (self.columns.heading() or "VALUE"), Tone.MUTED),)
 
     def line(self, record: Record, before: Record | None = None) -> Line:
         """Format a record as one line, including its topic and the time since the record `before` it."""

@@ -11,6 +11,7 @@ from textual.geometry import Size
 from ktui.adapters.common.formats import counted
 from ktui.adapters.records.record import Record
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail.key_history import KeyChanges, change_lines
 from ktui.tui.views.tail.record_text import RecordDisplayOptions, lines_below, lines_beside
 from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
@@ -24,6 +25,8 @@ _BELOW_MIN_HEIGHT = 24
 """The terminal height from which the record is shown below the list."""
 _MIN_RECORD_HEIGHT = 6
 _MAX_KEY_WIDTH = 40
+_CHANGE_LINES_BELOW = 2
+_CHANGE_LINES_BESIDE = 8
 _MARGINS = 4
 """The width taken by the border around the record and one space on each side."""
 
@@ -84,7 +87,12 @@ class ListAndRecord(Container):
         self._heading.show(heading)
 
     def show_record(
-        self, record: Record | None, place: str, options: RecordDisplayOptions, now: float
+        self,
+        record: Record | None,
+        place: str,
+        options: RecordDisplayOptions,
+        now: float,
+        changes: KeyChanges | None,
     ) -> None:
         """Show a record in the record pane, or clear the pane if `record` is None.
 
@@ -96,10 +104,13 @@ class ListAndRecord(Container):
             self._text.show(())
         elif self.has_class("-beside"):
             options = replace(options, width=self._terminal_size.width - self.list_width - _MARGINS)
-            self._text.show(lines_beside(record, options, now))
+            changed = change_lines(changes, options.width, _CHANGE_LINES_BESIDE)
+            self._text.show((*changed, *([()] if changed else ()), *lines_beside(record, options, now)))
         else:
             options = replace(options, width=self._terminal_size.width - _MARGINS)
-            self._text.show(lines_below(record, options, now, self._height_below - 1))
+            changed = change_lines(changes, options.width, _CHANGE_LINES_BELOW)
+            height = self._height_below - 1 - len(changed)
+            self._text.show((*changed, *lines_below(record, options, now, height)))
         title = (
             ""
             if record is None

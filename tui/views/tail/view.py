@@ -21,6 +21,7 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.account import GapKind
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.queries.field_syntax import parse_fields
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.search.topics import is_multi_topic
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
@@ -426,6 +427,7 @@ class TailView(View):
             "rate-limit",
             "export",
             "count",
+            "fields",
             "latest-per-key",
             *FORMAT_COMMANDS,
         }
@@ -515,7 +517,7 @@ class TailView(View):
         self._start_tail(replace(spec, query=replace(spec.query, latest_per_key=is_on)))
 
     def run_with_argument(self, name: str, argument: str) -> str:
-        """Open a count or change the start position, a format or the rate limit, and return a confirmation.
+        """Open a count or change the columns, the start, a format or the rate limit, and return a confirmation.
 
         Raises `CommandError` if no topic is open or the argument is invalid.
         """
@@ -523,6 +525,8 @@ class TailView(View):
             raise CommandError("No topic is open.")
         if name in FORMAT_COMMANDS:
             return self._set_format(self._run.spec, FORMAT_COMMANDS[name], argument)
+        if name == "fields":
+            return self._set_fields(argument)
         if name == "count":
             # The last few records, with which a tail opens, would make a misleading count.
             spec = counting_by(self._run.spec, argument)
@@ -541,6 +545,19 @@ class TailView(View):
             self._change_tail(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
         return self._set_rate_limit(parse_rate_limit(argument))
+
+    def _set_fields(self, text: str) -> str:
+        """Choose and remember the topic's columns, or restore the automatic ones, and return a confirmation."""
+        try:
+            names = ",".join(field.name for field in parse_fields(text)) if text else ""
+        except ValueError as error:
+            raise CommandError(f"Cannot show these fields: {error}.") from None
+        self.state.memory.note_fields(self._topic, names)
+        self._pacing.draw_now()
+        return "Columns chosen. Type :fields alone to undo." if names else "The columns are automatic."
+
+    def argument_completions(self, command: str, typed: str) -> Sequence[str]:
+        return self._list.complete_fields(typed) if command == "fields" else ()
 
     def _set_format(self, spec: TailSpec, part: RecordPart, name: str) -> str:
         """Read the topic again with another key or value format, and return a confirmation."""
@@ -672,6 +689,8 @@ class TailView(View):
     def _cursor_moved(self, event: TailLines.Moved) -> None:
         """Update the title and the record pane after the cursor has moved."""
         event.stop()
+        if not self.lines.is_following:
+            self._list.freeze_columns()
         super().update_view()
         self._list.update_record_pane()
 

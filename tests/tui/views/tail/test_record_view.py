@@ -76,6 +76,7 @@ async def test_long_record_value_is_truncated_until_the_user_expands_it(tails: T
         tails.last.neighbours = (record(17, value=whole),)
         await open_record(ui, tails.last, record(17, value=whole[:20_000], cut=len(whole) - 20_000))
         await ui.until(lambda: tails.last.received == [(0, 17, 0, 0)])
+        assert "truncated (press a to show all)" in ui.text
         await ui.press("G")
         await ui.until(lambda: "… 23,619 more (press a to show all)" in ui.text)
         await ui.press("a")
@@ -123,7 +124,7 @@ async def test_record_page_shows_an_error_message_if_the_decoder_raises_unexpect
 async def test_eight_byte_key_is_shown_both_as_an_integer_and_as_a_float(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await open_record(ui, tails.last, record(17, (7).to_bytes(8, "big"), b"plain"))
-        assert ui.line_with(" key  ").split() == ["key", "int64"]
+        assert ui.line_with(" key  ").split() == ["key", "7", "int64"]
         assert "or float64 3.5e-323  hex 00 00 00 00 00 00 00 07" in ui.text
 
 
@@ -262,3 +263,35 @@ async def test_copying_a_truncated_record_value_is_refused_as_too_large(tails: T
         await ui.press("y")
         assert not ui.app.clipboard
         assert "Too large to copy" in ui.text
+
+
+@pytest.mark.slow
+async def test_value_gets_most_of_a_small_screen_whatever_the_headers(tails: Tails) -> None:
+    value = json.dumps({f"field{n}": n for n in range(40)}).encode()
+    headers = tuple((f"header{n}", b"x") for n in range(8))
+    async with tail_of(tails) as ui:
+        await open_record(ui, tails.last, record(17, value=value, headers=headers))
+        assert sum("field" in line for line in ui.lines) > len(ui.lines) // 2
+        assert "8 headers below" in ui.text
+        assert all(key in ui.keys for key in ("/ find", "y copy", "? help", "esc back"))
+        await ui.press("question_mark")
+        assert "export the record to a file" in ui.text
+        await ui.press("escape", "G")
+        assert "header7" in ui.text
+
+
+@pytest.mark.slow
+async def test_find_searches_the_whole_value_and_leaves_the_filter_of_the_list_alone(tails: Tails) -> None:
+    value = json.dumps({f"field{n}": "Needle" if n in (50, 2_900) else "hay" for n in range(3_000)}).encode()
+    async with tail_of(tails) as ui:
+        await open_record(ui, tails.last, record(17, value=value))
+        await ui.press("slash", *"needle", "enter")
+        await ui.until(lambda: "Match 1 of 2" in ui.text and '"field50": "Needle"' in ui.text)
+        await ui.press("n")
+        await ui.until(lambda: "Match 2 of 2" in ui.text and '"field2900": "Needle"' in ui.text)
+        await ui.press("slash", *"q(", "enter")
+        await ui.until(lambda: "No match" in ui.text)
+        await ui.press("slash", "escape")
+        assert "offset 17" in ui.lines[2]
+        await ui.press("escape")
+        assert (screen_of(ui).filter_text, tails.last.received) == ("", [])

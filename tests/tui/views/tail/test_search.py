@@ -28,9 +28,9 @@ async def test_multi_topic_search_lists_its_matches_and_names_the_topics_without
         await publish_tail(ui, tails.last, FOUND, topics=TOPICS, places=())
         assert ui.lines[2].startswith("order*,pay*,invoices  key = c42   3 of 18 partitions in 3 topics")
         assert ui.lines[3:6] == [
-            "  TIME            DELTA  TOPIC     KEY     VALUE",
-            '  14:00:00.000           orders    c42     {"id":1}',
-            '  14:00:01.250    +1.2s  payments  c42     {"id":1}',
+            "  TIME            DELTA  TOPIC     KEY     id",
+            "  14:00:00.000           orders    c42      1",
+            "  14:00:01.250    +1.2s  payments  c42      1",
         ]
         assert "Found in 2 of 3 topics; not in invoices." in ui.text
         assert ui.app.pages.view.current_topic() == "payments"

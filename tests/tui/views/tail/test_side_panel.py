@@ -1,4 +1,4 @@
-"""The side panel shows the selected record, and shared fields become columns."""
+"""The side panel shows the selected record, and the fields that differ become columns."""
 
 from __future__ import annotations
 
@@ -67,18 +67,8 @@ async def test_wide_record_list_shows_json_fields_as_columns_beside_the_selected
         payments = [record(n, b"c%d" % n, PAYMENT % (n, n, b"ok" if n % 2 else b"failed")) for n in range(30)]
         await publish_tail(ui, tails.last, payments)
         heading, *lines = (line[2:100].split() for line in ui.lines[3:34])
-        assert heading == [
-            "TIME",
-            "P",
-            "OFFSET",
-            "KEY",
-            "customer.id",
-            "country",
-            "amount",
-            "number",
-            "state",
-        ]
-        assert lines[7][3:] == ["c7", "C-1", "IT", "7.50", "4111", "ok"]
+        assert heading == ["TIME", "P", "OFFSET", "KEY", "amount", "state"]
+        assert lines[7][3:] == ["c7", "7.50", "ok"]
         await ui.press("up", "up")
         assert '"amount": 28.50' in ui.text
         assert "29 of 30 records" in ui.text
