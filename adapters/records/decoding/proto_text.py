@@ -7,6 +7,7 @@ decoding does not need them. The source is the language specification of proto2,
 
 from __future__ import annotations
 
+import re
 from base64 import b64decode
 from collections.abc import Iterator, Sequence
 from typing import Any, Final, NoReturn
@@ -27,7 +28,13 @@ _SCALARS: Final = {
 _GROUP: Final = descriptor_pb2.FieldDescriptorProto.TYPE_GROUP
 _REPEATED: Final = descriptor_pb2.FieldDescriptorProto.LABEL_REPEATED
 _FIELD_NUMBER_LIMIT: Final = 1 << 29
-_FEATURES: Final = "features."
+_MESSAGE_FLAGS: Final = ("map_entry", "message_set_wire_format", "deprecated_legacy_json_field_conflicts")
+"""The message options that affect decoding. Confluent's Java serializers write maps with `map_entry`."""
+_STRING: Final = re.compile(r""""(?:\\.|[^"\\\n])*+"|'(?:\\.|[^'\\\n])*+'""")
+_LITERAL: Final = re.compile(
+    rf"(?:{_STRING.pattern})(?P<adjacent>\s*+(?:{_STRING.pattern}))*+"
+    r"|(?<![\w.])(?<![eE][-+])(?:(?P<octal>0[0-7]+)|(?P<hex>0[xX][0-9a-fA-F]+))(?![\w.])"
+)
 
 
 def parse_proto(text: str) -> Any:
@@ -37,7 +44,7 @@ def parse_proto(text: str) -> Any:
     try:
         # The parser accepts comments only in some positions.
         file = Parser(setup_lexer=_install_error_listener, setup_parser=_install_error_listener).parse(
-            strip_comments(text)
+            _LITERAL.sub(_simplify_literal, strip_comments(text))
         )
     except RecursionError as error:
         raise ValueError("nested too deeply") from error
@@ -55,6 +62,17 @@ def deserialize_descriptor(serialized: str) -> Any:
         return descriptor_pb2.FileDescriptorProto.FromString(b64decode(serialized))
     except DecodeError:
         raise ValueError("not a .proto file or a Protobuf descriptor") from None
+
+
+def _simplify_literal(literal: re.Match[str]) -> str:
+    """Return an integer in decimal, and adjacent strings as one. The parser misreads the other forms."""
+    text = literal[0]
+    if literal["octal"] or literal["hex"]:
+        return str(int(text, 8 if literal["octal"] else 16))
+    if not literal["adjacent"]:
+        return text
+    joined = b"".join(text_encoding.CUnescape(part[1:-1]) for part in _STRING.findall(text))
+    return f'"{text_encoding.CEscape(joined, as_utf8=False)}"' + "\n" * text.count("\n")
 
 
 class _RaisingErrorListener:
@@ -89,7 +107,7 @@ def _build_file(file: ast.File) -> Any:
     for element in file.file_elements:
         match element:
             case ast.Package():
-                descriptor.package = element.name
+                descriptor.package = _without_spaces(element.name)
             case ast.Import():
                 descriptor.dependency.append(element.name)
             case ast.Message():
@@ -128,8 +146,8 @@ def _fill_message(descriptor: Any, message: ast.Message | ast.Group, syntax: str
             case ast.ExtensionRange():
                 for start, end in _parse_ranges(element.ranges):
                     descriptor.extension_range.add(start=start, end=end)
-            case ast.Option(name="map_entry"):  # Confluent's Java serializers write maps this way.
-                descriptor.options.map_entry = _format_option_value(element.value) == "true"
+            case ast.Option() if element.name in _MESSAGE_FLAGS:
+                setattr(descriptor.options, element.name, _format_option_value(element.value) == "true")
             case ast.Option():
                 _apply_features(descriptor, (element,))
     # Message indexes count only the messages declared in the text, so map entries go last.
@@ -137,11 +155,20 @@ def _fill_message(descriptor: Any, message: ast.Message | ast.Group, syntax: str
     nested = sorted(descriptor.nested_type, key=lambda nested_type: nested_type.name in maps)
     del descriptor.nested_type[:]
     descriptor.nested_type.extend(nested)
-    # Each proto3 optional field gets a synthetic oneof, after all declared oneofs.
+    _add_synthetic_oneofs(descriptor)
+
+
+def _add_synthetic_oneofs(descriptor: Any) -> None:
+    """Give each proto3 optional field a oneof with an unused name, after all declared oneofs."""
+    taken = {each.name for each in (*descriptor.field, *descriptor.oneof_decl)}
     for field in descriptor.field:
         if field.proto3_optional:
+            name = f"_{field.name}"
+            while name in taken:
+                name = f"X{name}"
+            taken.add(name)
             field.oneof_index = len(descriptor.oneof_decl)
-            descriptor.oneof_decl.add().name = f"_{field.name}"
+            descriptor.oneof_decl.add(name=name)
 
 
 def _fill_field(
@@ -172,7 +199,7 @@ def _fill_field(
         if option.name == "default":
             descriptor.default_value = _format_default(descriptor, option.value)
         elif option.name == "json_name":
-            descriptor.json_name = _format_option_value(option.value)
+            descriptor.json_name = _unescape(_format_option_value(option.value))
         elif option.name == "packed":
             descriptor.options.packed = _format_option_value(option.value) == "true"
     _apply_features(descriptor, field.options)
@@ -192,7 +219,12 @@ def _set_type(descriptor: Any, name: str) -> None:
     if (scalar := _SCALARS.get(name)) is not None:
         descriptor.type = scalar
     else:
-        descriptor.type_name = name
+        descriptor.type_name = _without_spaces(name)
+
+
+def _without_spaces(name: str) -> str:
+    """Return a qualified name in one piece. Formatters wrap a long one at a dot."""
+    return "".join(name.split())
 
 
 def _fill_map_entry(descriptor: Any, field: ast.MapField) -> str:
@@ -228,7 +260,7 @@ def _add_extension_fields(descriptor: Any, nested: Any, extension: ast.Extension
     """Add a field descriptor for each field of an `extend` block."""
     for element in extension.elements:
         if isinstance(element, ast.Field | ast.Group):
-            field = descriptor.add(extendee=extension.typeName)
+            field = descriptor.add(extendee=_without_spaces(extension.typeName))
             _fill_field(field, nested, element, syntax)
             field.ClearField("proto3_optional")
 
@@ -246,20 +278,33 @@ def _apply_features(descriptor: Any, options: Sequence[ast.Option]) -> None:
 
     Third-party features are ignored, because decoding does not need them.
     """
+    for name, value in _features(options):
+        known = descriptor_pb2.FeatureSet.DESCRIPTOR.fields_by_name.get(name)
+        if known is not None and known.enum_type is not None:
+            number = known.enum_type.values_by_name[_format_option_value(value)].number
+            setattr(descriptor.options.features, name, number)
+
+
+def _features(options: Sequence[ast.Option]) -> Iterator[tuple[str, object]]:
+    """Yield the name and value of each feature, written as `features.name = …` or `features = {name: …}`."""
     for option in options:
-        if option.name.startswith(_FEATURES):
-            name = option.name.removeprefix(_FEATURES)
-            known = descriptor_pb2.FeatureSet.DESCRIPTOR.fields_by_name.get(name)
-            if known is not None and known.enum_type is not None:
-                number = known.enum_type.values_by_name[_format_option_value(option.value)].number
-                setattr(descriptor.options.features, name, number)
+        if option.name.startswith("features."):
+            yield option.name.removeprefix("features."), option.value
+        elif option.name == "features" and isinstance(option.value, ast.MessageLiteral):
+            for element in option.value.elements:
+                if isinstance(element, ast.MessageLiteralField):
+                    yield element.name, element.value
 
 
 def _format_default(descriptor: Any, value: object) -> str:
     """Format the default value of a field for its descriptor, unescaping strings."""
     if descriptor.type != descriptor_pb2.FieldDescriptorProto.TYPE_STRING or not isinstance(value, str):
         return _format_option_value(value)
-    return str(text_encoding.CUnescape(value).decode())
+    return _unescape(value)
+
+
+def _unescape(literal: str) -> str:
+    return str(text_encoding.CUnescape(literal).decode())
 
 
 def _format_option_value(value: object) -> str:

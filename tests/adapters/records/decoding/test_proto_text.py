@@ -150,6 +150,42 @@ def test_corrupt_proto_text_either_parses_or_raises_value_error(capfd: pytest.Ca
     assert capfd.readouterr() == ("", "")
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("text", "content", "payload"),
+    [
+        (
+            'edition = "2023"; option features = { field_presence: IMPLICIT }; message M { int32 a = 1; '
+            "repeated int32 r = 2 [features = { repeated_field_encoding: EXPANDED }]; "
+            "M m = 3 [features = { message_encoding: DELIMITED }]; }",
+            {"a": 0, "r": [1, 2], "m": {"a": 5}},
+            b"\x10\x01\x10\x02\x1b\x08\x05\x1c",
+        ),
+        (
+            'syntax = "proto3"; message M { E a = 010; int32 b = 0xA; enum E { ZERO = 0; NINE = 011; } }',
+            {"a": "NINE", "b": 1},
+            b"\x40\x09\x50\x01",
+        ),
+        (
+            r"""syntax = "proto3"; message M { int32 a = 1 [json_name = "\x61 010" '"']; }""",
+            {'a 010"': 1},
+            b"\x08\x01",
+        ),
+        ('syntax = "proto3"; package a.\nb; message M { a.b\n  .M m = 1; }', {"m": {}}, b"\x0a\x00"),
+        (
+            'syntax = "proto3"; message M { optional int32 a = 1; oneof _a { int32 b = 2; } }',
+            {"a": 0},
+            b"\x08\x00",
+        ),
+    ],
+    ids=["features in braces", "octal and hex", "adjacent strings", "wrapped names", "oneof name in use"],
+)
+def test_less_common_syntax_is_encoded_as_protoc_does(
+    text: str, content: dict[str, object], payload: bytes
+) -> None:
+    assert create_encoder(schema(text)).encode(content) == payload
+
+
 def test_an_explicit_map_entry_message_is_decoded_as_a_map() -> None:
     """Confluent's Java serializers auto-register maps in this form."""
     text = """
