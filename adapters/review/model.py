@@ -7,6 +7,7 @@ from dataclasses import field
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from ktui.adapters.cluster.topics import ReplicaCounts
 from ktui.adapters.topic_users.model import TopicUsers
 from ktui.frozen import frozen
 
@@ -156,14 +157,16 @@ class Skew:
 
 @frozen
 class Replication:
-    """A topic's replication factor and its `min.insync.replicas`."""
+    """A topic's replica counts and its `min.insync.replicas`."""
 
-    factor: int
+    counts: ReplicaCounts
     min_isr: int
+    safe_factor: int
+    """The lowest replication factor above the min ISR that takes no replica from any partition."""
     eligible: tuple[int, ...] = ()
     """The brokers that are out of sync, and may hold eligible leader replicas."""
     lacks_brokers: bool = False
-    """Whether too few brokers can take replicas for a replication factor above the min ISR."""
+    """Whether too few brokers can take replicas for `safe_factor`."""
 
 
 @frozen

@@ -377,7 +377,9 @@ def _skewed(finding: Finding, skew: Skew) -> Explanation:
 
 def _no_spare_replica(finding: Finding, replication: Replication) -> Explanation:
     """Explain a min ISR that requires every replica. The command never leaves a write on only one broker."""
-    factor = replication.factor
+    counts = replication.counts
+    factor = counts.fewest
+    safe_factor = replication.safe_factor
     min_isr = replication.min_isr
     key = "min.insync.replicas"
     command: tuple[str, ...] = ()
@@ -391,12 +393,12 @@ def _no_spare_replica(finding: Finding, replication: Replication) -> Explanation
         command = _set_config(finding, key, factor - 1)
     elif replication.lacks_brokers:
         fix = (
-            f"Start or add brokers until {min_isr + 1} can take replicas, then raise the replication factor to "
-            f"{min_isr + 1}. A min ISR of 1 could lose acknowledged records."
+            f"Start or add brokers until {safe_factor} can take replicas, then raise the replication factor to "
+            f"{safe_factor}. A min ISR of 1 could lose acknowledged records."
         )
     else:
         fix = (
-            f"Raise the replication factor to {min_isr + 1}. A min ISR of 1 could lose acknowledged records."
+            f"Raise the replication factor to {safe_factor}. A min ISR of 1 could lose acknowledged records."
         )
         command = (
             "partition",
@@ -404,11 +406,12 @@ def _no_spare_replica(finding: Finding, replication: Replication) -> Explanation
             "--topic",
             finding.topic,
             "--replication-factor",
-            str(min_isr + 1),
+            str(safe_factor),
         )
+    replica = f"any replica of a partition with only {factor}" if counts.is_mixed else "any replica"
     return Explanation(
-        f"RF {factor}, min ISR {min_isr}: a restart blocks writes",
-        f"It has {factor} replicas and {key}={min_isr}, so writes with acks=all fail while any replica is down.",
+        f"RF {counts}, min ISR {min_isr}: a restart blocks writes",
+        f"It has {counts} replicas and {key}={min_isr}, so writes with acks=all fail while {replica} is down.",
         fix,
         command,
         config_key=key,

@@ -12,12 +12,13 @@ from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.common.shell_words import join_ktui_args
+from ktui.adapters.review.durability import find_no_spare_replica
 from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
 from ktui.adapters.review.model import DAY_MS, HOUR_MS, MINUTE_MS, FindingKind, reclaimable_bytes
 from ktui.adapters.topic_users.model import Role, TopicUser, TopicUsers, UserKind
 from ktui.tui.text.topic_review import describe_totals, explain
 from tests.adapters.review.simulated import NOW_MS, Log, Simulated, review_of
-from tests.tui.builders import GIB, topic
+from tests.tui.builders import GIB, partition, topic
 
 MIB: Final = 1 << 20
 FRESH: Final = [MINUTE_MS] * 10
@@ -151,6 +152,19 @@ async def test_each_kind_of_wasteful_topic_gets_exactly_one_finding_with_the_exp
     assert join_ktui_args(explanation.command) == f"ktui {command or ''}".strip()
     assert explanation.evidence.lower().count("no consumer") == explanation.evidence.count("No consumer seen")
     assert "No consumer seen" not in explanation.evidence or explanation.caveat
+
+
+@pytest.mark.parametrize(("most", "shown", "suggested"), [(2, "2", 3), (3, "2-3", 3), (4, "2-4", 4)])
+async def test_suggested_replication_factor_takes_no_replica_from_any_partition(
+    most: int, shown: str, suggested: int
+) -> None:
+    facts, cluster, _ = await Simulated([Log(FRESH)] * 2, {"min.insync.replicas": 2}).read()
+    facts.topic = topic("orders", [partition(0, [1, 2]), partition(1, [1, 2, 3, 4][:most])])
+    (finding,) = find_no_spare_replica(facts, cluster)
+    explanation = explain(finding, review_of(finding))
+    assert explanation.command[-2:] == ("--replication-factor", str(suggested))
+    assert f"replication factor to {suggested}." in explanation.fix
+    assert explanation.summary.startswith(f"RF {shown},")
 
 
 @pytest.mark.parametrize(
