@@ -146,9 +146,13 @@ def _read_contents(parsed: Any, payloads: Sequence[bytes]) -> list[object]:
     source = io.BytesIO(b"".join(payloads))
     contents: list[object] = []
     for end in accumulate(map(len, payloads)):
-        contents.append(
-            fastavro.schemaless_reader(source, parsed, None, handle_unicode_errors="backslashreplace")
-        )
+        try:
+            content = fastavro.schemaless_reader(
+                source, parsed, None, handle_unicode_errors="backslashreplace"
+            )
+        except EOFError:  # Its message has the stream's memory address, which differs between runs.
+            raise ValueError("the data ends too early") from None
+        contents.append(content)
         if source.tell() != end:
             raise ValueError(f"{end - source.tell()} unexpected trailing bytes")
     return contents

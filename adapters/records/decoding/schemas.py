@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import field
+from dataclasses import field, replace
 from functools import lru_cache, partial
 from typing import Final
 
@@ -102,7 +102,9 @@ class SchemaRegistry:
         self._files = tuple(files)
         self._find_file = lru_cache(maxsize=4096)(partial(find_schema_file, self._files))
         self._clock = clock
-        self._cache: dict[SchemaKey, Schema | UnavailableSchema] = {}
+        self._schemas: dict[SchemaKey, Schema] = {}
+        self._failures: dict[SchemaKey, UnavailableSchema] = {}
+        """The last reason why each schema was unavailable. They are kept apart so that they evict no schema."""
         self._waiting: dict[SchemaKey, set[Callable[[], object]]] = {}
         """The callbacks to call when each pending schema has loaded or failed."""
         self._found_subjects: set[str] = set()
@@ -128,11 +130,23 @@ class SchemaRegistry:
     def get(self, wanted: SchemaKey, on_change: Callable[[], object]) -> Schema | UnavailableSchema:
         """Return the cached schema or the reason it is unavailable, without waiting.
 
-        A missing schema is loaded in the background, and `on_change` is called when that finishes.
+        A missing schema is loaded in the background, and `on_change` is called when that finishes. During a retry,
+        the reason remains that of the last failure, because output that was prepared before it must not change.
         """
-        cached = self._cache.get(wanted)
-        if isinstance(cached, Schema) or (cached is not None and self._clock() < (cached.again_at or 0)):
-            return cached
+        if (schema := self._schemas.get(wanted)) is not None:
+            return schema
+        failure = self._failures.get(wanted)
+        if failure is not None and self._clock() < (failure.again_at or 0):
+            return failure
+        found = self._request(wanted, on_change)
+        if found.again_at is None:
+            return found if failure is None else replace(failure, again_at=None)
+        # A skipped request is considered again at the next call.
+        _remember(self._failures, wanted, replace(found, again_at=0))
+        return found
+
+    def _request(self, wanted: SchemaKey, on_change: Callable[[], object]) -> UnavailableSchema:
+        """Start loading a schema, unless it is loading or must be skipped, and return the placeholder for it."""
         if (
             not isinstance(wanted, SchemaFile)
             and (reason := self._throttle_lookup(wanted, on_change)) is not None
@@ -196,17 +210,16 @@ class SchemaRegistry:
 
     def _store_result(self, wanted: SchemaKey, outcome: Schema | Exception) -> None:
         """Cache a loaded schema or its failure, and call the waiting callbacks."""
-        if len(self._cache) >= _MAX_CACHED:
-            self._cache.clear()
         if isinstance(outcome, Exception):
             reason = (
                 str(outcome)
                 if isinstance(outcome, RegistryError | ConfigError)
                 else f"schema {wanted}: {outcome!r}"
             )
-            missing = self._cache[wanted] = UnavailableSchema(
+            missing = UnavailableSchema(
                 reason, self._clock() + _RETRY_INTERVAL_S, isinstance(outcome, RegistryNotFoundError)
             )
+            _remember(self._failures, wanted, missing)
             if isinstance(outcome, RegistryError) and outcome.is_silent:
                 self._outage = missing
             if isinstance(outcome, RegistryNotFoundError) and isinstance(wanted, SubjectSchemaId):
@@ -214,9 +227,18 @@ class SchemaRegistry:
         else:
             if isinstance(wanted, SubjectSchemaId):
                 self._found_subjects.add(wanted.subject)
-            self._cache[wanted] = outcome
+            _remember(self._schemas, wanted, outcome)
+            self._failures.pop(wanted, None)
         for on_change in self._waiting.pop(wanted):
             on_change()
+
+
+def _remember[T](cache: dict[SchemaKey, T], key: SchemaKey, entry: T) -> None:
+    """Add an entry, and evict the oldest if the cache is full."""
+    cache.pop(key, None)
+    cache[key] = entry
+    if len(cache) > _MAX_CACHED:
+        del cache[next(iter(cache))]
 
 
 def create_schema_registry(

@@ -184,3 +184,11 @@ def test_avro_decoder_rejects_an_array_of_zero_length_items(items: object) -> No
     ]
     with pytest.raises(ValueError, match="arrays of zero-length items"):
         create_reader(Schema("AVRO", json.dumps({"type": "record", "name": "O", "fields": fields})))
+
+
+@pytest.mark.parametrize("payload", [b"", b"\x0e", b"\x0e\x0ac"])
+def test_truncated_payload_has_the_same_reason_in_every_run(payload: bytes) -> None:
+    fields = [{"name": "id", "type": "int"}, {"name": "name", "type": "string"}]
+    read = create_reader(Schema("AVRO", json.dumps({"type": "record", "name": "R", "fields": fields})))
+    with pytest.raises(ValueError, match=r"^the data ends too early$"):
+        read(payload)

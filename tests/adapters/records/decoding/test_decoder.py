@@ -253,7 +253,7 @@ async def test_missing_schema_is_requested_again_only_after_the_cached_failure_e
     assert len(stub.received) == 2  # For the topic's subject, and for the id alone.
     now[0] = 16.0
     changed.clear()
-    assert decoder.read(data, "orders", RecordPart.VALUE).note == "loading schema 12"
+    assert decoder.read(data, "orders", RecordPart.VALUE).note == "schema 12 is not in the registry"
     await asyncio.wait_for(changed.wait(), PATIENCE_S)
     assert decoder.read(data, "orders", RecordPart.VALUE).form is TextForm.AVRO
     assert stub.logins[-1] == "Basic " + base64.b64encode(b"me:p@ss").decode()

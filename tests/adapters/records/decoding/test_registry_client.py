@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from contextlib import ExitStack
 from dataclasses import replace
 
 import pytest
@@ -126,6 +127,24 @@ async def test_schema_lookups_are_paused_after_the_registry_fails_to_respond() -
     now = 16.0
     await registry.ready([2])
     assert requested == [1, 2]
+
+
+@pytest.mark.parametrize("is_down", [False, True])
+async def test_failure_that_expires_before_its_record_is_printed_remains_the_reason(is_down: bool) -> None:
+    now = 0.0
+    with ExitStack() as running:
+        registry = SchemaRegistry(running.enter_context(StubRegistry()).url, clock=lambda: now)
+        if is_down:
+            running.close()
+            await registry.ready([98])  # The outage now answers for other schemas.
+        decoder = Decoder(registry)
+        made = record(value=framed(99, b"\x04c2"))
+        await decoder.prepare([made])
+        reason = decoder.read_part(made, RecordPart.VALUE).note
+        now = 16.0
+        assert decoder.read_part(made, RecordPart.VALUE).note == reason
+        assert ("no response" if is_down else "not in the registry") in reason
+        await decoder.prepare([made])
 
 
 async def test_records_are_decoded_after_a_referenced_subject_is_deleted() -> None:
