@@ -14,7 +14,7 @@ from ktui.adapters.client.doubt import Doubt
 from ktui.adapters.common.formats import and_more, counted, plural
 from ktui.adapters.common.offset_account import OffsetAccount
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import LastRecords
+from ktui.adapters.records.tail_start import LastRecords, describe_range
 from ktui.adapters.records.tail_status import (
     PartitionerEvidence,
     PartitionPosition,
@@ -59,6 +59,8 @@ _EXPECTED_GAPS: Final = frozenset(
     {GapKind.START_DELETED, GapKind.RECORDS_DELETED, GapKind.INFERRED_PARTITION}
 )
 """The kinds that retention or the user's own choice causes."""
+_LATER_GAPS: Final = frozenset({GapKind.UNREAD, GapKind.OPEN_TRANSACTION})
+"""The kinds that following for longer would have closed."""
 START_GAPS: Final = _EMPTY_STARTS | {GapKind.START_UNKNOWN, GapKind.START_DELETED}
 _RANK: Final = {kind: rank for rank, kind in enumerate(GapKind)}
 
@@ -113,6 +115,8 @@ class ReadAccount:
     """Whether a second broker has confirmed the leaders. Without one, the result counts as complete with a note."""
     offsets: OffsetAccount
     """The offsets of the responses that were scanned to their end."""
+    scope: str | None = None
+    """A noun phrase for what was read, if the start position or the choice of partitions left records out."""
 
     def of_kind(self, *kinds: GapKind) -> list[Gap]:
         """Return the gaps of these kinds."""
@@ -140,13 +144,16 @@ class ReadAccount:
 
     @property
     def conclusion(self) -> str:
-        """Return the sentence for a read that has reached its end."""
+        """Return the sentences for a read that has reached its end."""
         kinds = {gap.kind for gap in self.missed}
+        scope = f" The read covered only {self.scope}." if self.scope else ""
         if kinds == {GapKind.INFERRED_PARTITION}:
-            return "Reached the end of the key's inferred partition."
+            return f"Reached the end of the key's inferred partition.{scope}"
         if kinds:
-            return f"Reached the end, but {self.why_incomplete}."
-        return "Reached the end." if self.gaps or not self.is_confirmed else "All records were read."
+            return f"Reached the end, but {self.why_incomplete}.{scope}"
+        if scope or self.gaps or not self.is_confirmed:
+            return f"Reached the end.{scope}"
+        return "All records were read."
 
     @property
     def older_note(self) -> str | None:
@@ -178,6 +185,8 @@ class _Read(Protocol):
     def evidence(self) -> PartitionerEvidence: ...
     @property
     def has_undecoded(self) -> bool: ...
+    @property
+    def has_suspect(self) -> bool: ...
     @property
     def doubt(self) -> Doubt | None: ...
     @property
@@ -217,15 +226,32 @@ def account_for(view: _Read) -> ReadAccount:
         _starts_at_beginning(view),
         is_confirmed,
         offsets,
+        _describe_scope(view),
     )
 
 
+def _describe_scope(view: _Read) -> str | None:
+    records = None if _starts_at_beginning(view) else describe_range(view.spec.start)
+    chosen = view.spec.filter.partitions
+    places = (place for topic in view.topics or (view,) for place in topic.places)
+    if chosen is None or all(place.partition in chosen for place in places):
+        return records
+    partitions = name_partitions(sorted(chosen))
+    return partitions if records is None else f"{records} ({partitions})"
+
+
 def _is_expected(view: _Read, gap: Gap) -> bool:
+    if view.stopped is StopReason.TIME and gap.kind in _LATER_GAPS:
+        return all(map(_has_started, view.topics or (view,)))
     # The latest record of a key can be in any gap, however few results are wanted.
     has_enough = view.stopped is StopReason.MAX and (
         gap.kind is GapKind.STOPPED or not view.spec.query.latest_per_key
     )
     return gap.kind in _EXPECTED_GAPS or (has_enough and gap.kind is not GapKind.CORRUPT)
+
+
+def _has_started(view: _Read) -> bool:
+    return bool(view.places) and all(place.position is not None for place in view.places if place.is_read)
 
 
 def _starts_at_beginning(view: _Read) -> bool:
@@ -418,9 +444,10 @@ def _shortfall_gaps(view: _Read, selected: Sequence[PartitionPosition]) -> Itera
 def _matching_gaps(view: _Read) -> Iterator[Gap]:
     """Yield the gaps that come from the filter: data that it cannot decode, and partitions that it skips."""
     if view.has_undecoded:
-        yield Gap(
-            GapKind.UNDECODED, view.spec.topic, "some keys or values could not be compared with the filter"
-        )
+        reason = "some keys or values could not be compared with the filter"
+        if view.has_suspect:
+            reason = "a stored key resembles the search key"
+        yield Gap(GapKind.UNDECODED, view.spec.topic, reason)
     if view.spec.partitioner is not None and (inferred := view.evidence.partition) is not None:
         skipped = tuple(place.partition for place in view.places if place.partition != inferred)
         reason = f"only partition {inferred}, which was inferred from the key, was read"

@@ -166,6 +166,8 @@ class TailSnapshot:
     """The result so far, if the spec's query is a count."""
     has_undecoded: bool = False
     """Whether the filter may have missed records because it could not decode their keys or values."""
+    has_suspect: bool = False
+    """Whether that is because a typed key has not matched, and the hints name a stored key that resembles it."""
     doubt: Doubt | None = None
     """The reason why other brokers have not confirmed the topic's leaders and partitions."""
     samples: Samples = field(default_factory=dict)

@@ -81,6 +81,8 @@ class TailSpec:
     delivery: Delivery = Delivery.BY_TIME
     detects_keys: bool = False
     """Whether the filter detects the format of keys although `formats` prints them as text."""
+    duration_s: float | None = None
+    """How long the command line follows, or None to follow until it is interrupted."""
 
     def beginning_at(self, start: Start) -> TailSpec:
         """Return a copy of this spec that restarts the tail at `start`, even if the start position is unchanged."""

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.timestamps import (
     TIME_FORMAT_HINT,
     InvalidTimeError,
@@ -87,6 +88,25 @@ class Since:
 Start = Latest | Earliest | LastRecords | Offset | StartOffsets | Since
 LATEST: Final = Latest()
 EARLIEST: Final = Earliest()
+
+
+def describe_range(start: Start) -> str | None:
+    """Return a noun phrase for the records that a start position selects, or None if it selects all."""
+    match start:
+        case Earliest():
+            return None
+        case Latest():
+            return "the records since reading began"
+        case LastRecords(1):
+            return "the last record of each partition"
+        case LastRecords(count):
+            return f"the last {counted(count, 'record')} of each partition"
+        case Offset(offset):
+            return f"the records from offset {offset}"
+        case StartOffsets():
+            return f"the records from offsets {start}"
+        case Since():
+            return f"the records since {start}"
 
 
 def parse_start(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Start:

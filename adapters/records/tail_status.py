@@ -29,6 +29,8 @@ class StopReason(StrEnum):
     """The tail reached the end offsets that it found at the start."""
     MAX = "max"
     """The requested number of records matched."""
+    TIME = "time"
+    """The tail has followed for as long as was requested."""
     INTERRUPT = "interrupt"
     """The tail was stopped by its user."""
     DELETED = "deleted"

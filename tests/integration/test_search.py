@@ -51,7 +51,7 @@ def test_multi_topic_search_by_key_or_trace_id_prints_its_matches_in_timestamp_o
     by_key = run(cluster, f"{first}*", gap, last, "--key", "c42", "--from", "-1h")
     assert [line.split()[1:3] for line in by_key.stdout.splitlines()][1:] == [["+1.5s", first]]
     assert by_key.stdout.split()[1] == last
-    assert f"Found in 2 of 3 topics; not in {gap} since 2" in by_key.stderr
+    assert f"Found in 2 of 3 topics; not in {gap} among the records since 2" in by_key.stderr
     assert ", 12 partitions in 3 topics" in by_key.stderr
 
     by_trace = run(cluster, *steps, "--trace", TRACE, "--where", "order = 43", "--json")

@@ -264,6 +264,8 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui tail orders --key c42 --from -1h -p prod",
         "# Filter on a field of the value",
         "ktui tail orders --where '.amount > 100' --max 20 -p prod",
+        "# Wait up to 30 seconds for a record, and exit 1 if none arrives",
+        "ktui tail orders --key c42 --from -1m -f --for 30s --max 1 -p prod",
         "# Count the last hour's records by a field",
         "ktui tail orders --from -1h --where 'time>=-1h' --count-by .status -p prod",
         "# Follow a trace ID across topics",

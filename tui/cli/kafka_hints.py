@@ -43,7 +43,7 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
             "Use --where, e.g. --where 'value*=error' or --where header.trace=abc.",
         ),
         **dict.fromkeys(("--until", "--to", "--end"), "Use --where, e.g. --where 'time<12:00'."),
-        "--timeout-ms": "ktui tail stops at the end of the topic unless you add --follow.",
+        "--timeout-ms": "ktui tail stops at the end of the topic unless you add --follow. Limit that with --for.",
         **dict.fromkeys(("--consumer-property", "--command-property"), _CLIENT_PROPERTIES),
     },
     "produce": {

@@ -6,7 +6,7 @@ from typing import Final
 
 from ktui.adapters.common.formats import counted
 from ktui.adapters.records.tail_snapshot import Bottleneck, StopReason, TailSnapshot, TailState
-from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Since, Start
+from ktui.adapters.records.tail_start import describe_range
 from ktui.tui.text.formats import age, first_few, size_with_unit
 
 SINCE_WIDTH: Final = 7
@@ -120,28 +120,12 @@ def describe_topic_matches(view: TailSnapshot) -> str | None:
     if not unmatched:
         quantity = "both" if found == 2 else f"all {found:,}"
         return f"Found in {quantity} topics." if found > 1 else None
-    gap = f"in {first_few(without, _MAX_NAMED_TOPICS)}{_describe_searched_range(view.spec.start)}"
+    gap = f"in {first_few(without, _MAX_NAMED_TOPICS)}"
+    if searched := describe_range(view.spec.start):  # "Not in payments" alone would claim too much.
+        gap += f" among {searched}"
     if not found and not unknown:
         return f"Not found {gap}."
     clauses = [f"Found in {found} of {counted(len(view.topics), 'topic')}"]
     clauses += [f"not {gap}"] if without else []
     clauses += [f"{first_few(unknown, _MAX_NAMED_TOPICS)} not fully searched"] if unknown else []
     return f"{'; '.join(clauses)}."
-
-
-def _describe_searched_range(start: Start) -> str:
-    """Return a phrase for the range of records searched, or an empty string if the search began at the earliest
-    offset.
-
-    Older records were not read, so "not in payments" alone would claim too much.
-    """
-    match start:
-        case Earliest():
-            return ""
-        case Since():
-            return f" since {start}"
-        case Latest():
-            return " since the search began"
-        case LastRecords(count):
-            return f" among the last {counted(count, 'record')} of each partition"
-    return f" from offset {start}"

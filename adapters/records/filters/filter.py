@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from functools import cached_property, partial
+from functools import cached_property, lru_cache, partial
 from typing import Final, Protocol
 
 from ktui.adapters.common import daemon_thread
@@ -29,6 +29,9 @@ from ktui.adapters.records.record import Record
 
 _MAX_ALTERNATIVES: Final = 8
 """The maximum number of needle sets to search for. With more, testing each record is just as fast."""
+NeedleSets = tuple[tuple[bytes, ...], ...]
+Variants = tuple[tuple[bytes, tuple[bytes, ...]], ...]
+"""Pairs of a needle and the byte strings that a key may have in its place."""
 
 
 class Interpreter(Protocol):
@@ -36,12 +39,18 @@ class Interpreter(Protocol):
 
     uses_external_decoder: bool
     plain_key: re.Pattern[bytes] | None
+    variants: Variants
 
     @property
     def inspects_batches(self) -> bool: ...
 
     @property
     def is_conclusive(self) -> bool: ...
+
+    @property
+    def has_suspect(self) -> bool: ...
+
+    def has_variant(self, records: Sequence[RecordContents]) -> bool: ...
 
     def needs_decoding(
         self, content: bytes, start: int, end: int, chunks: Iterable[Sequence[RecordContents]]
@@ -80,7 +89,7 @@ class Filter:
         return _sort_needles(needle for condition in self.conditions for needle in condition.needles)
 
     @cached_property
-    def needle_sets(self) -> tuple[tuple[bytes, ...], ...]:
+    def needle_sets(self) -> NeedleSets:
         """Return alternative sets of byte strings. A matching record contains every string of at least one set.
 
         The result is empty if there is nothing to search for.
@@ -95,6 +104,12 @@ class Filter:
         if parts is None:
             return (self.needles,) if self.needles else ()
         return tuple(_sort_needles((*self.needles, *part.needles)) for part in parts)
+
+    @property
+    def wide_needle_sets(self) -> NeedleSets:
+        """Return needle sets that also find the variants of keys, which `Interpreter.has_variant` confirms."""
+        variants = self.interpreter and self.interpreter.variants
+        return _widen(self.needle_sets, variants) if variants else self.needle_sets
 
     @cached_property
     def exact_key(self) -> bytes | None:
@@ -186,6 +201,24 @@ class Filter:
         partitions = frozenset.intersection(*both) if both else None
         text = " ".join(part for part in (self.text, other.text) if part)
         return Filter(self.conditions + other.conditions, partitions, text)
+
+
+@lru_cache(maxsize=64)
+def _widen(needle_sets: NeedleSets, variants: Variants) -> NeedleSets:
+    """Return sets that a record also satisfies if it has variants in place of needles."""
+    wide: list[tuple[bytes, ...]] = []
+    for needles in needle_sets:
+        varied = [needle for needle in needles if needle in dict(variants)]
+        if not varied:
+            wide.append(needles)
+            continue
+        # The other needles that vary are left out, because their combinations would multiply the sets.
+        fixed = set(needles).difference(varied)
+        choices = {varied[0]}.union(*(others for needle, others in variants if needle == varied[0]))
+        # Each choice takes a pass over the data, and the pass for a part also finds the whole.
+        shortest = (each for each in sorted(choices) if not any(part in each for part in choices - {each}))
+        wide += (_sort_needles((*fixed, choice)) for choice in shortest)
+    return tuple(wide)
 
 
 def _sort_needles(needles: Iterable[bytes]) -> tuple[bytes, ...]:

@@ -10,6 +10,19 @@ from typing import Final
 _BYTE_NOTATION: Final = re.compile(rb"\A0x|\\x[0-9a-f]{2}")
 _BYTE_NOTATION_IN_REGEX: Final = re.compile(r"(?<!\w)0x|\\\\x")
 _HASH: Final = re.compile(rb"(?=.*[a-f])[0-9a-f]{8,}|\d{16,}")
+_NUMERIC: Final = re.compile(rb"""[-+.,:/ \deTZ]*|0[xX].*|.*[=(\[{"\\].*""", re.DOTALL)
+"""Digits with the punctuation of a number or a time, bytes, or syntax that may surround a number."""
+_DIGITS_IN_REGEX: Final = re.compile(r"[-\d.\[\\]")
+
+
+def may_mean_number(text: bytes, pattern: re.Pattern[str] | None = None) -> bool:
+    """Return whether the user may mean a stored number by this text. If not, a number is a certain non-match.
+
+    For a regular expression, `text` is what every match contains, and may be empty.
+    """
+    if pattern is not None and not text:
+        return _DIGITS_IN_REGEX.search(pattern.pattern) is not None
+    return _NUMERIC.fullmatch(text) is not None
 
 
 def is_hash(text: bytes) -> bool:

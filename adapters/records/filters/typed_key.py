@@ -29,7 +29,8 @@ from ktui.adapters.records.key_values import (
 )
 from ktui.adapters.records.keys import KeyFormat, key_bytes
 
-_BINARY_FORMS: Final = (TextForm.INT32, TextForm.INT64, TextForm.FLOAT32, TextForm.FLOAT64, TextForm.HEX)
+NUMBER_FORMS: Final = (TextForm.INT32, TextForm.INT64, TextForm.FLOAT32, TextForm.FLOAT64)
+_BINARY_FORMS: Final = (*NUMBER_FORMS, TextForm.HEX)
 _PRINTED: Final = re.compile(rf'(?:([A-Za-z_]\w*) (?=[{{"]))?(.*?)({WINDOW_SUFFIX})?', re.DOTALL)
 """A key as it is printed: its type name, its value and its window."""
 _ESCAPE: Final = re.compile(r"\\(?:x[0-9a-f]{2}|u[0-9a-f]{4}|U00(?:0[0-9a-f]|10)[0-9a-f]{4})")
@@ -174,14 +175,11 @@ class TypedKey:
             return len(self.body.split()) >= len(stored)
         return self._type_name in ("", inner.short_type) and has_type_of(self.value, stored)
 
-    def needles(self, *, has_json: bool) -> list[bytes]:
-        """Return byte strings of which a batch must contain one to hold this key in a form other than text."""
-        numbers = [data for form, data in self.encodings.items() if form is not TextForm.HEX]
-        if not has_json:
-            return numbers
+    @property
+    def json_needle(self) -> bytes:
+        """Return bytes that every structured key with this value contains. They may be empty."""
         # The last field of a composite key tends to be the most selective.
-        word = max(map(text_needle, reversed(self.scalars)), key=len, default=b"")
-        return [*numbers, word]
+        return max(map(text_needle, reversed(self.scalars)), key=len, default=b"")
 
 
 def _sorted_json(content: object) -> str:

@@ -16,6 +16,7 @@ from ktui.adapters.records.decoding.formats import as_json, is_text, read_scalar
 from ktui.adapters.records.decoding.plain import read_plain
 from ktui.adapters.records.decoding.stray_bytes import has_stray_bytes, repair_json
 from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters.notation import may_mean_number
 from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.matching.byte_notations import ByteNotations
 from ktui.adapters.records.matching.fields import FieldTest
@@ -46,6 +47,8 @@ class ConditionRewriter:
         """The same for binary values."""
         self.seeks_value_content = False
         """Whether a condition tests values for something other than the bytes that it spells."""
+        self.seeks_numeric_value = False
+        """Whether a condition may apply to a value that is only a number."""
         self._documents: tuple[c.RecordContents | None, list[object]] = (None, [])
         self._reading: DecodedText | None = None
         """The decoded value from which `_documents` were parsed."""
@@ -71,24 +74,31 @@ class ConditionRewriter:
                 return self._test_keys(condition, KeyTest(raw, self._keys))
             case c.KeyMatches() | c.KeyField():
                 return self._rewrite_key(condition, raw, b"")
-            case c.ValueIs(bytes()) | c.ValueContains() | c.ValueMatches():
+            case c.ValueIs(bytes() as text) | c.ValueContains(text) | c.ValueMatches(_, text):
                 self.tests_values = True
+                self._note_value_search(raw, text)
                 return self._rewrite_value(condition, raw)
             case c.AnyContains(text):
                 self.tests_keys = self.tests_values = True
                 self.key_tests.append(keys := KeyTest(raw, self._keys))
                 self.seeks_binary_header |= self._detects_headers and bool(_SCALAR_TEXT.fullmatch(text))
                 self.seeks_number |= bool(_NUMBER.fullmatch(text))
+                self._note_value_search(raw, text)
                 holds = self._with_notations(raw, partial(self._test_anywhere, raw, keys), keys)
                 return c.DisplayedCondition(condition, holds, condition.needles)
             case c.JsonCondition(expression):
                 self.tests_values = self.seeks_value_content = True
+                self.seeks_numeric_value |= not expression.path.steps
                 self.fields.append(field := FieldTest(expression))
                 decide = partial(ValueBatch.test_field, test=field)
                 return replace(raw, as_displayed=partial(self._test_field, raw, field), decide=decide)
             case c.HeaderIs() | c.HeaderContains() | c.HeaderMatches():
                 return self._rewrite_header(raw)
         return condition
+
+    def _note_value_search(self, raw: c.Condition, text: bytes) -> None:
+        pattern = raw.pattern if isinstance(raw, c.ValueMatches | c.AnyMatches) else None
+        self.seeks_numeric_value |= may_mean_number(text, pattern)
 
     def _rewrite_value(self, condition: c.Condition, raw: c.Condition) -> c.Condition:
         as_text = partial(self._test_value, raw)

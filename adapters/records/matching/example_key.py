@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from typing import Final
 
@@ -13,6 +12,7 @@ from ktui.adapters.records.decoding.binary_keys import is_undecoded, read_binary
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.stray_bytes import is_binary_key
 from ktui.adapters.records.filters.conditions import KeyContains, KeyMatches, KeyStarts, PartialRecord
+from ktui.adapters.records.filters.key_words import quote
 from ktui.adapters.records.key_values import has_type_of, key_value, selects
 from ktui.adapters.records.matching.fields import format_path
 from ktui.adapters.records.matching.key_test import KeyTest
@@ -21,7 +21,6 @@ from ktui.adapters.records.record import Record, TimestampType
 
 EXAMPLE: Final = "A stored key looks like this: "
 """The start of the hint after a certain miss, which is not a warning."""
-_CONTROL: Final = re.compile(r"[\x00-\x1f]")
 _MAX_LENGTH: Final = 200
 _PLACEHOLDER_FILTERS: Final = {b"<null>": "key=null", b"<empty>": 'key=""'}
 
@@ -39,7 +38,7 @@ def describe_example(test: KeyTest, topic: str, decoder: Decoder) -> str:
     is_requested = test.uses_notation or (test.hex is not None and test.hex.is_requested)
     if is_hex and isinstance(test.condition, KeyContains | KeyStarts | KeyMatches) and not is_requested:
         return f"To search the hexadecimal digits of keys, put 0x before them. {EXAMPLE}{text}"
-    if not test.is_impossible:
+    if not test.is_uncompared:
         return EXAMPLE + text
     advice = _field_advice(test, reading, has_type_of)
     if test.size is not None and not reading.is_masked:
@@ -58,9 +57,15 @@ def describe_digits(test: KeyTest, topic: str, decoder: Decoder) -> str:
 
 
 def describe_suspect(test: KeyTest, topic: str, decoder: Decoder) -> str:
-    """Return a hint with the key that contains the typed one."""
+    """Return a hint with the key that is similar to the typed one, or contains it."""
     assert test.suspect is not None
+    assert test.similar is not None
     reading = _read(test.suspect, topic, decoder)
+    key = test.suspect.key or b""
+    is_text = not reading.is_masked and (reading.is_json or not is_binary_key(key))
+    if is_text and (similar := test.similar.find(key, reading)):
+        shown = _escape(quote(similar))
+        return f"No key equals {_typed_text(test)}, but {shown} is similar. To find it, use the filter key={shown}"
     advice = _field_advice(test, reading, selects) or " To find it, paste the whole key."
     return f"No key equals {_typed_text(test)}, but {_shorten(reading.text)} contains it.{advice}"
 
@@ -120,5 +125,16 @@ def _typed_text(test: KeyTest) -> str:
 
 def _shorten(text: str) -> str:
     """Return the start of a key on one line, in a form that can be pasted."""
-    start = _CONTROL.sub(lambda found: f"\\x{ord(found[0]):02x}", text[:_MAX_LENGTH])
-    return start + "…" * (len(text) > _MAX_LENGTH)
+    start = _escape(text[:_MAX_LENGTH]) + "…" * (len(text) > _MAX_LENGTH)
+    return start if start == start.strip() else f'"{start}"'
+
+
+def _escape(text: str) -> str:
+    """Return text with escapes in place of the characters that cannot be seen, other than spaces."""
+    return "".join(each if each.isprintable() else _escape_character(ord(each)) for each in text)
+
+
+def _escape_character(code: int) -> str:
+    if code < 0x80:
+        return f"\\x{code:02x}"
+    return f"\\u{code:04x}" if code <= 0xFFFF else f"\\U{code:08x}"

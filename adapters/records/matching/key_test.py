@@ -14,19 +14,19 @@ from ktui.adapters.records.decoding.connect_types import LOGICAL_NAME
 from ktui.adapters.records.decoding.formats import is_text
 from ktui.adapters.records.decoding.stray_bytes import is_binary_key
 from ktui.adapters.records.filters import conditions as c
-from ktui.adapters.records.filters.needles import find_last
-from ktui.adapters.records.filters.notation import whole_number_pattern
-from ktui.adapters.records.filters.typed_key import Closeness
-from ktui.adapters.records.key_values import as_number, text_needle
+from ktui.adapters.records.filters.notation import may_mean_number, whole_number_pattern
+from ktui.adapters.records.filters.typed_key import NUMBER_FORMS, Closeness
+from ktui.adapters.records.key_values import as_number, key_value, layers, text_needle
 from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.matching.byte_notations import ByteNotations
 from ktui.adapters.records.matching.hex_digits import MIN_RARE_DIGITS, HexDigits
 from ktui.adapters.records.matching.key_field import KeyFieldTest
 from ktui.adapters.records.matching.key_shortcuts import KeyShortcuts
 from ktui.adapters.records.matching.key_spellings import SEARCHABLE_FORMS, TypedKey
+from ktui.adapters.records.matching.key_variants import SimilarKeys, binary_needles
 from ktui.adapters.records.matching.matched_keys import MatchedKeys
 from ktui.adapters.records.matching.part_reader import PartReader, is_framed
-from ktui.adapters.records.matching.wrapped_keys import WrappedKey, may_be_wrapper
+from ktui.adapters.records.matching.wrapped_keys import WrappedKey
 
 _TEXT_FORMS: Final = frozenset((TextForm.TEXT, TextForm.JSON))
 _INTEGER_FORMS: Final = frozenset((TextForm.INT32, TextForm.INT64))
@@ -57,8 +57,14 @@ class KeyTest:
         self.example: c.PartialRecord | None = None
         self.matched = MatchedKeys()
         self.suspect: c.PartialRecord | None = None
-        """The first key that has the typed one inside a wrapper that ktui does not understand."""
-        self._wrapped = WrappedKey(self.typed) if self.typed else None
+        """The first key that is similar to the typed one, or has it inside a wrapper that ktui does not understand."""
+        self._wrapped = WrappedKey(self.typed) if self.typed and keys.is_interpreting else None
+        self.similar = SimilarKeys(self.typed) if self.typed else None
+        self._binary: list[bytes] = []
+        if keys.is_interpreting and self.size is None and condition.needles:
+            self._binary = binary_needles(self.typed or TypedKey(condition.needles[0]), keys.form)
+        self._only_numbers_differ = self.typed is not None and not may_mean_number(self.typed.typed)
+        """Whether the typed key is text, and every key that lacked its type was a number."""
         self.uses_notation = self.typed is None and c.uses_byte_notation(condition)
         self.hex = HexDigits.of(condition, keys.form)
         self.notations = ByteNotations(condition, keys.form)
@@ -90,6 +96,11 @@ class KeyTest:
     def is_impossible(self) -> bool:
         """Return whether keys were tested, and none had the type that the condition needs."""
         return self.example is not None and not (self._fits or self.has_matched)
+
+    @property
+    def is_uncompared(self) -> bool:
+        """Return whether the condition's type puts a miss in doubt. A number is a certain non-match for text."""
+        return self.is_impossible and not self._only_numbers_differ
 
     @property
     def decodes(self) -> bool:
@@ -136,12 +147,14 @@ class KeyTest:
             )
         if self.hex is not None:
             self._has_digits(self.hex, record, key)
-        if self._fits and self._cannot_match(key) and not _has_id_header(record):
+        similar = None if self.has_matched else self.similar
+        is_near = similar is not None and similar.literal in key and bool(similar.may_be_in(key))
+        if self._fits and not is_near and self._cannot_match(key) and not _has_id_header(record):
             return False
         if self._shortcuts.is_undecoded(key) and not (
             _has_id_header(record) or (typed and (typed.has_escapes or key in typed.encodings.values()))
         ):
-            self._look_inside(record, key, None)
+            self._look_inside(record, key, None, is_near=is_near)
             return False
         if (reading := self._keys.read(record)) is not None:
             self._learn_shortcut(record, key, reading)
@@ -153,10 +166,12 @@ class KeyTest:
             return is_match
         assert typed is not None
         self._fits = self._fits or typed.could_match(key, reading) or self._is_hash(key, reading)
+        if self._only_numbers_differ and not self._fits:
+            self._only_numbers_differ = reading is not None and _is_number(reading)
         if reading is not None and typed.matches(key, reading):
             return self.matched.accept(record, typed.closeness(reading))
-        if not self.has_matched and (reading is not None or may_be_wrapper(key)):
-            self._look_inside(record, key, reading)
+        if not self.has_matched and (reading is not None or is_near):
+            self._look_inside(record, key, reading, is_near=is_near)
         if self._keys.sought_bytes and typed.typed in key and _has_id_header(record):
             self._suspect_if_undecoded(record, key, reading)
         return False
@@ -191,38 +206,40 @@ class KeyTest:
         if key[0] < 0x20 and self._learns and not _has_id_header(record):
             self._shortcuts.learn(key, reading)
 
-    def _look_inside(self, record: c.RecordContents, key: bytes, reading: DecodedText | None) -> None:
-        if (wrapped := self._sought_inside) is not None and wrapped.is_in(key, reading):
+    def _look_inside(
+        self, record: c.RecordContents, key: bytes, reading: DecodedText | None, *, is_near: bool
+    ) -> None:
+        """Note a key that does not match, but that the user may mean. `is_near` is the result of the quick test."""
+        if self.has_matched or self.is_negated or self.suspect is not None:
+            return  # This runs for every record, so it spares the call of `_seeks_suspect`.
+        wrapped = self._wrapped
+        if (is_near and self.similar and self.similar.find(key, reading)) or (
+            wrapped is not None and wrapped.is_in(key, reading)
+        ):
             self.suspect = c.PartialRecord(key, headers=tuple(record.headers))
         elif wrapped is not None and reading is not None and wrapped.has_same_number(reading):
             self.example = c.PartialRecord(key, headers=tuple(record.headers))
 
-    def may_be_wrapped_in(self, records: Sequence[c.RecordContents]) -> bool:
-        """Return whether any of these keys, which pass for text, could have the typed key in a wrapper."""
-        if (wrapped := self._sought_inside) is None:
-            return False
-        return any(may_be_wrapper(key) and wrapped.is_in(key, None) for each in records if (key := each.key))
-
-    def is_sought_in(self, content: bytes, start: int, end: int) -> bool:
-        """Return whether nothing has matched yet, and the typed text occurs anywhere in this byte range."""
-        wrapped = self._sought_inside
-        return wrapped is not None and find_last(content, wrapped.text, start, end) >= 0
+    @property
+    def _seeks_suspect(self) -> bool:
+        return not (self.has_matched or self.is_negated) and self.suspect is None
 
     @property
-    def _sought_inside(self) -> WrappedKey | None:
-        """Return the test for unknown wrappers, as long as its result matters."""
-        is_settled = self.has_matched or self.is_negated or self.suspect is not None
-        return None if is_settled or not self._keys.is_interpreting else self._wrapped
+    def variants(self) -> tuple[bytes, ...]:
+        """Return the byte strings that a match or a suspect may have in place of the condition's needle."""
+        return (*self._binary, *(self.similar.needles if self.similar and self._seeks_suspect else ()))
+
+    def has_variant(self, keys: bytes) -> bool:
+        """Return whether any of these joined keys may be a match in binary, or a suspect."""
+        if self.similar is not None and self._seeks_suspect and self.similar.may_be_in(keys):
+            return True
+        return any(map(keys.__contains__, self._binary))
 
     def wrapper_needles(self, first_key: bytes | None) -> list[bytes]:
-        """Return byte strings of which a batch contains one if it has the typed key in a wrapper like its first."""
-        if (
-            not first_key
-            or (wrapped := self._sought_inside) is None
-            or first_key.startswith(_STRUCTURED_STARTS)
-        ):
-            return []  # `needles` covers structured keys.
-        return wrapped.needles_for(first_key)
+        """Return byte strings of which a batch contains one if it has the typed key in a binary key like its first."""
+        if first_key and self._wrapped is not None and self._seeks_suspect:
+            return self._wrapped.needles_for(first_key)
+        return []
 
     def _is_hash(self, key: bytes, reading: DecodedText | None) -> bool:
         is_detected = self._keys.form is DataFormat.AUTO and reading is not None and not reading.is_escaped
@@ -316,7 +333,7 @@ class KeyTest:
         if opaque - {TextForm.CONNECT} or (opaque and self.typed):
             return [b""]
         if (typed := self.typed) is not None:
-            needles = typed.needles(has_json=not _TEXT_FORMS.isdisjoint(forms))
+            needles = [] if _TEXT_FORMS.isdisjoint(forms) else [typed.json_needle]
             if TextForm.HEX in forms and TextForm.HEX in typed.encodings:
                 needles.append(typed.encodings[TextForm.HEX])
             return [*needles, typed.typed.upper()] if TextForm.UUID in typed.encodings else needles
@@ -334,6 +351,15 @@ class KeyTest:
 def _word_pattern(value: str) -> re.Pattern[bytes]:
     word = text_needle(value)
     return re.compile(re.escape(word)) if as_number(value) is None else whole_number_pattern(word)
+
+
+def _is_number(reading: DecodedText) -> bool:
+    """Return whether a key is a number, which may be its only field or have a window."""
+    is_binary = (reading.inner or reading).form in NUMBER_FORMS
+    if is_binary or not (reading.inner or reading).is_json:
+        return is_binary
+    value = layers(key_value(reading))[-1]
+    return isinstance(value, int | float) and not isinstance(value, bool)
 
 
 def key_shape(key: bytes) -> object:

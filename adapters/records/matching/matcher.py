@@ -26,7 +26,7 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.formats import is_text, read_scalar
 from ktui.adapters.records.decoding.stray_bytes import is_binary_key
 from ktui.adapters.records.filters.conditions import AllOf, KeyIs, RecordContents, Verdicts, unwrap
-from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.filter import Filter, Variants
 from ktui.adapters.records.filters.key_words import key_filter_for
 from ktui.adapters.records.filters.needles import find_last
 from ktui.adapters.records.filters.nesting import leaf_conditions
@@ -41,6 +41,7 @@ from ktui.adapters.records.matching.example_key import (
 from ktui.adapters.records.matching.key_spellings import TypedKey
 from ktui.adapters.records.matching.key_survey import KeySurvey
 from ktui.adapters.records.matching.key_test import KeyTest, key_shape
+from ktui.adapters.records.matching.key_variants import KEY_SEPARATOR
 from ktui.adapters.records.matching.part_reader import PartReader
 from ktui.adapters.records.matching.verdicts import ValueBatch
 
@@ -86,6 +87,7 @@ class DisplayMatcher:
             wanted, conditions=tuple(map(rewriter.rewrite, wanted.conditions)), interpreter=self
         )
         self._values.is_compared_as_bytes = not rewriter.seeks_value_content
+        self._values.ignores_numbers = not rewriter.seeks_numeric_value
         self._readers = [self._keys] * rewriter.tests_keys + [self._values] * rewriter.tests_values
         self.uses_external_decoder = any(reader.process for reader in self._readers)
         key = wanted.exact_key
@@ -113,6 +115,20 @@ class DisplayMatcher:
         self._batches_to_survey = _SURVEYED_BATCHES if rewriter.key_conditions else 0
         self._records_to_decode = _DECODED_FIRST
         self._has_sampled_keys = self._is_count_partial = False
+        self.variants = self._find_variants()
+
+    def _find_variants(self) -> Variants:
+        return tuple(
+            (needle, variants)
+            for test in self._key_tests
+            if (variants := test.variants)
+            for needle in test.condition.needles
+        )
+
+    def has_variant(self, records: Sequence[RecordContents]) -> bool:
+        """Return whether the variants that a batch contains are in its keys, so that its records must be tested."""
+        keys = KEY_SEPARATOR.join(filter(None, map(attrgetter("key"), records)))
+        return any(test.has_variant(keys) for test in self._key_tests)
 
     @property
     def inspects_batches(self) -> bool:
@@ -129,6 +145,8 @@ class DisplayMatcher:
     def count_tested(self, records: Sequence[RecordContents]) -> None:
         """Note that the filter has tested these records."""
         self._records_to_decode -= len(records)
+        if self.variants and any(test.has_matched or test.suspect for test in self._key_tests):
+            self.variants = self._find_variants()
         if self._batches_to_survey and records:
             self._batches_to_survey -= 1
             self._survey.observe(records[-1].key)
@@ -226,11 +244,7 @@ class DisplayMatcher:
         expects_keys = tests_keys and (self._rewriter.key_conditions or self._keys.forms)
         if not self._checks_every_record and (key or not expects_keys):
             return False
-        sought = [test for test in self._key_tests if test.is_sought_in(content, start, end)]
-        return any(
-            not self._are_plain(records) or any(test.may_be_wrapped_in(records) for test in sought)
-            for records in chunks
-        )
+        return not all(map(self._are_plain, chunks))
 
     def _decoding_adds_nothing(self, records: Sequence[RecordContents]) -> bool:
         """Return whether the keys alone rule out a match. A number is common in values, but rare in keys."""
@@ -251,8 +265,8 @@ class DisplayMatcher:
         values = self._values
         # With detection, every value is checked, so one compressed value need not slow down the other batches.
         may_skip = not values.forms or (values.form is DataFormat.AUTO and TextForm.AVRO not in values.forms)
-        is_raw = bool(value) and not values.is_interpreting and values.shows_sought_bytes(value or b"")
-        if value and may_skip and (is_raw or values.is_plain(value)):
+        may_be_raw = not values.is_interpreting
+        if value and may_skip and (values.is_plain(value) or (may_be_raw and values.needs_no_format(value))):
             self._is_count_partial = True
             return False
         if values.is_interpreting or values.undecodable < _MAX_COUNTED:
@@ -339,6 +353,13 @@ class DisplayMatcher:
         return [test for test in tests if test.example and not (test.has_matched or test.is_negated)]
 
     @property
+    def has_suspect(self) -> bool:
+        """Return whether a typed key has not matched, and a stored key may be the one that the user means."""
+        return any(test.suspect for test in self._sought) or any(
+            test.has_missed_digits for test in self._key_tests
+        )
+
+    @property
     def is_conclusive(self) -> bool:
         """Return whether everything that the filter tested could be compared with what the user typed."""
         tests = self._rewriter.key_tests
@@ -349,9 +370,7 @@ class DisplayMatcher:
             for reader in self._needed_readers
         ):
             return False
-        if any(test.is_impossible or test.suspect for test in self._sought):
-            return False
-        if any(test.has_missed_digits for test in tests):
+        if self.has_suspect or any(test.is_uncompared for test in self._sought):
             return False
         if self._decodes_keys or not self._survey.has_encoded_keys:
             return True
@@ -387,7 +406,7 @@ class DisplayMatcher:
                 describe_suspect(each, self._topic, self._decoder) for each in doubted[:_MAX_KEY_HINTS]
             )
             return
-        test = max(self._sought, key=lambda test: test.is_impossible, default=None)
+        test = max(self._sought, key=lambda test: test.is_uncompared, default=None)
         is_surveyed = not (
             has_matches or (self._decodes_keys and any(each.example for each in self._key_tests))
         )
@@ -397,7 +416,7 @@ class DisplayMatcher:
             and (advice := self._survey.explain())
         ):
             yield advice
-        elif test is not None and (test.is_impossible or not has_matches):
+        elif test is not None and (test.is_uncompared or not has_matches):
             yield describe_example(test, self._topic, self._decoder)
 
     def _explain_fields(self, *, has_matches: bool) -> Iterator[str]:

@@ -25,6 +25,7 @@ from ktui.adapters.records.decoding.formats import (
     may_need_format,
     needs_format,
     read_format,
+    read_scalar,
 )
 from ktui.adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
 from ktui.adapters.records.decoding.plain import decode_text
@@ -68,6 +69,8 @@ class PartReader:
         """The forms of the data that was displayed differently from its bytes."""
         self.is_compared_as_bytes = False
         """Whether the filter seeks only bytes, which binary data of an unknown format cannot hide."""
+        self.ignores_numbers = False
+        """Whether the filter seeks only text and fields, which a number cannot have."""
         self.sought_bytes: list[bytes] = []
         """The stored bytes that the conditions seek, or nothing if any condition seeks something else."""
         self.undecodable = 0
@@ -207,6 +210,8 @@ class PartReader:
             return
         if not has_header and (inner or self.form is DataFormat.TEXT) and self.sample.is_hash(data):
             return
+        if not has_header and inner is None and self._is_ignored_number(data):
+            return
         has_schema = has_header or has_schema_prefix(data)
         if inner is not None and inner.form is not TextForm.HEX and not has_header:
             if has_schema and inner.form is TextForm.INT64 and not self.sample.is_among_longs(data):
@@ -234,9 +239,19 @@ class PartReader:
 
     def _is_opaque(self, data: bytes) -> bool:
         """Return whether data that was not decoded may hide what the filter searches for."""
-        return not (is_text(data) or has_stray_bytes(data) or self.shows_sought_bytes(data))
+        return not (is_text(data) or has_stray_bytes(data) or self._shows_sought_bytes(data))
 
-    def shows_sought_bytes(self, data: bytes) -> bool:
+    def needs_no_format(self, data: bytes) -> bool:
+        """Return whether binary data can be compared with the filter although it is not decoded."""
+        return self._shows_sought_bytes(data) or self._is_ignored_number(data)
+
+    def _is_ignored_number(self, data: bytes) -> bool:
+        """Return whether the filter seeks no number, and detection would read the data as one without a doubt."""
+        if not (self.ignores_numbers and len(data) in _INTEGER_FORMS and read_scalar(data)):
+            return False
+        return not has_schema_prefix(data) or self.sample.is_among_longs(data)
+
+    def _shows_sought_bytes(self, data: bytes) -> bool:
         """Return whether the filter seeks only bytes, and data like this stores its bytes as they are."""
         return self.is_compared_as_bytes and not (
             looks_compressed(data) or has_schema_prefix(data) or foreign_framing(data)

@@ -20,11 +20,6 @@ _BRACKETED: Final = re.compile(r"[\w.$]*(?:[(\[<]| ?\{).*[)}\]>]", re.DOTALL)
 _WORD_CHARACTER: Final = re.compile(r"[\w.-]")
 
 
-def may_be_wrapper(key: bytes) -> bool:
-    """Return whether a key that passes for text may have a value inside. This is a cheap test."""
-    return key[0] < 0x20 or key[-1] in b")}]>"
-
-
 class WrappedKey:
     """A test for stored keys that do not match a typed key, but contain it as a whole value."""
 
@@ -36,14 +31,11 @@ class WrappedKey:
         self._uuid = typed.encodings.get(TextForm.UUID)
         number = typed.encodings.get(TextForm.INT64) if self._data else None
         self._protobuf_number = number and b"\x08" + uvarint_bytes(int.from_bytes(number))
-        self.text = text.encode("utf-8", "replace")
 
     def needles_for(self, example: bytes) -> list[bytes]:
-        """Return byte strings of which a key in the example's format contains one if the typed key is in it."""
-        if _is_small_number(example):
+        """Return byte strings of which a binary key like the example contains one if the typed key is in it."""
+        if _is_small_number(example) or not is_binary_key(example):
             return []
-        if not is_binary_key(example):
-            return [self.text] if may_be_wrapper(example) else []
         return [*filter(None, (self._data, self._uuid, self._protobuf_number))]
 
     def is_in(self, key: bytes, reading: DecodedText | None) -> bool:

@@ -413,6 +413,7 @@ class TailContext:
             doubt=self.doubt,
             samples=dict(self.sampler.samples),
             has_undecoded=self.has_undecoded or not (interpreter is None or interpreter.is_conclusive),
+            has_suspect=interpreter is not None and interpreter.has_suspect,
             hints=() if interpreter is None else tuple(interpreter.explain(has_matches=bool(self.matched))),
         )
         return view.with_conclusions()

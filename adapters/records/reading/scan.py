@@ -31,7 +31,7 @@ from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.format_sample import FormatSampler
 from ktui.adapters.records.filters.batch_matches import BatchMatches
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
-from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.filter import Filter, NeedleSets
 from ktui.adapters.records.filters.needles import find_last
 from ktui.adapters.records.filters.nesting import leaf_conditions
 from ktui.adapters.records.lazy_records import LazyRecords
@@ -146,7 +146,7 @@ class ScanJob:
         size = self.batches[-1].end - self.batches[0].start
         if _is_parsing_faster(wanted, size, sum(batch.records for batch in self.batches)):
             return False
-        return all(self.get_search(needles).is_in_none for needles in wanted.needle_sets) and not any(
+        return all(self.get_search(needles).is_in_none for needles in wanted.wide_needle_sets) and not any(
             _needs_decoding(self.data, batch, None, wanted) for batch in self.batches
         )
 
@@ -324,12 +324,23 @@ def _may_match(job: ScanJob, batch: RecordBatch, record_filter: Filter, body: by
         return True
     if _is_parsing_faster(record_filter, _batch_size(batch, body), batch.records):
         return True
+    if not _has_needles(job, batch, body, wide := record_filter.wide_needle_sets):
+        return False
+    interpreter = record_filter.interpreter
+    if interpreter is None or wide == record_filter.needle_sets:
+        return True
+    return _has_needles(job, batch, body, record_filter.needle_sets) or any(
+        map(interpreter.has_variant, iter_record_chunks(job.data, batch, body))
+    )
+
+
+def _has_needles(job: ScanJob, batch: RecordBatch, body: bytes | None, needle_sets: NeedleSets) -> bool:
+    """Return whether a batch contains every needle of at least one set."""
     if body is not None:
         return any(
-            all(find_last(body, needle, 0, len(body)) >= 0 for needle in needles)
-            for needles in record_filter.needle_sets
+            all(find_last(body, needle, 0, len(body)) >= 0 for needle in needles) for needles in needle_sets
         )
-    return any(job.get_search(needles).may_be_in(batch) for needles in record_filter.needle_sets)
+    return any(job.get_search(needles).may_be_in(batch) for needles in needle_sets)
 
 
 def _needs_decoding(data: bytes, batch: RecordBatch, body: bytes | None, record_filter: Filter) -> bool:

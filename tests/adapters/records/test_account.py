@@ -200,7 +200,8 @@ def test_tail_summary_reports_a_start_offset_that_is_deleted_or_past_the_log_end
     view = read(cluster, replace(SEARCH, start=Offset(offset)), monkeypatch)
     assert (view.counts.matched, *summary(view)) == (matched, is_complete, [(kind, [0]) for kind in kinds])
     assert all(f"offset {offset} " in gap.reason for gap in view.account.gaps)
-    assert (view.message == "All records were read.") == (not kinds)
+    assert (view.message == "All records were read.") == (offset == 20)
+    assert view.message.endswith(f"only the records from offset {offset}.") == (offset > 20)
 
 
 def test_tail_keeps_a_requested_start_offset_beyond_the_last_stable_offset(

@@ -9,6 +9,7 @@ import pytest
 
 from ktui.adapters.client.doubt import Doubt, Verdict
 from ktui.adapters.common.offset_account import OffsetAccount
+from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.query_spec import RecordQuery
 from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
@@ -19,12 +20,13 @@ from ktui.adapters.records.tail_snapshot import (
     TailState,
 )
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, LastRecords
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset, Since
 
 SEARCH = TailSpec("t", EARLIEST, follows=False)
 FOLLOW = replace(SEARCH, follows=True)
 LAST = replace(SEARCH, start=LastRecords(5))
 COUNT = replace(SEARCH, query=RecordQuery(count_by=()))
+PARTITION_0 = Filter(partitions=frozenset({0}))
 UNREAD = {"is_scanned": False}
 OFFLINE = {**UNREAD, "blocked_reason": "no leader."}
 
@@ -122,13 +124,52 @@ def test_each_cause_leaves_exactly_one_gap(reason: str) -> None:
         view({}, {**OFFLINE, "is_read": False}),
         view({}, spec=FOLLOW, stopped=StopReason.INTERRUPT),
         view(UNREAD, stopped=StopReason.MAX),
-        view({"start": 600}, spec=LAST, stopped=StopReason.MAX),
+        view({}, spec=LAST, stopped=StopReason.MAX),
         view({}, spec=COUNT, stopped=None),
         view({}, spec=replace(SEARCH, query=RecordQuery(latest_per_key=True))),
     ],
 )
 def test_records_that_were_not_requested_leave_no_gap(read: TailSnapshot) -> None:
     assert (read.account.gaps, read.account.conclusion) == ((), "All records were read.")
+
+
+@pytest.mark.parametrize(
+    ("read", "scope"),
+    [
+        (view({"start": 600, "seen": 5}, spec=LAST), "the last 5 records of each partition"),
+        (view({"start": 600}, spec=LAST, stopped=StopReason.MAX), "the last 5 records of each partition"),
+        (view(topics=(view({}), view({"start": 600})), spec=LAST), "the last 5 records of each partition"),
+        (view({"start": 600}, spec=replace(SEARCH, start=Since(0, "noon"))), "the records since noon"),
+        (view({}, {"is_read": False}, spec=replace(SEARCH, filter=PARTITION_0)), "partition 0"),
+        (
+            view(
+                {"start": 600},
+                {"is_read": False},
+                spec=replace(SEARCH, start=Offset(600), filter=PARTITION_0),
+            ),
+            "the records from offset 600 (partition 0)",
+        ),
+    ],
+)
+def test_conclusion_names_the_range_of_a_partial_read(read: TailSnapshot, scope: str) -> None:
+    assert read.account.gaps == ()
+    assert read.account.conclusion == f"Reached the end. The read covered only {scope}."
+
+
+@pytest.mark.parametrize(
+    ("places", "is_as_requested"),
+    [
+        ([UNREAD], True),
+        ([{"held_back": 2}], True),
+        ([{"position": None}], False),
+        ([OFFLINE], False),
+        ([], False),
+    ],
+)
+def test_time_limit_excuses_only_what_following_for_longer_would_have_read(places, is_as_requested) -> None:
+    held_back = sum(place.get("held_back", 0) for place in places)
+    read = view(*places, spec=FOLLOW, stopped=StopReason.TIME, counts=TailCounts(held_back=held_back))
+    assert (read.is_complete, read.account.is_as_requested) == (False, is_as_requested)
 
 
 @pytest.mark.parametrize("matched", [0, 1])

@@ -56,10 +56,10 @@ def test_only_a_fully_searched_topic_is_reported_as_having_no_match() -> None:
 @pytest.mark.parametrize(
     ("start", "part"),
     [
-        ("latest", "since the search began"),
+        ("latest", "among the records since reading began"),
         ("-20", "among the last 20 records of each partition"),
-        ("+500", "from offset +500"),
-        ("2026-11-23 13:00", "since 2026-11-23 13:00"),
+        ("+500", "among the records from offset 500"),
+        ("2026-11-23 13:00", "among the records since 2026-11-23 13:00"),
     ],
 )
 def test_not_found_message_states_the_start_position_of_a_partial_search(start: str, part: str) -> None:

@@ -30,7 +30,7 @@ from ktui.tui.cli.csv_output import require_one_format
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
-from ktui.tui.cli.param_types import Bytes
+from ktui.tui.cli.param_types import Bytes, Seconds
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of the conditions to --where."
@@ -113,6 +113,13 @@ _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of t
     "otherwise unlimited]",
 )
 @click.option("-f", "--follow", "follows", is_flag=True, help="Keep waiting for new records.")
+@click.option(
+    "--for",
+    "duration_s",
+    type=Seconds(min=0, min_open=True),
+    metavar="DURATION",
+    help="Stop following after this long, e.g. 30s. Exit 1 if --max was not reached by then.",
+)
 @click.option(
     "--isolation-level",
     "isolation",
@@ -223,8 +230,13 @@ def build_tail_spec(
     trace: str | None = None,
     value_format: str = "text",
     partitioner: str | None = None,
+    duration_s: float | None = None,
 ) -> TailSpec:
     """Build a `TailSpec` from the command-line options. Raises UsageError if they are invalid or contradictory."""
+    if duration_s is not None and not follows:
+        raise click.UsageError(
+            "--for limits how long ktui follows a topic. Add -f (--follow), or omit --for."
+        )
     detects_keys = key_format is None
     key_format = key_format or DataFormat.TEXT
     now_ms = time.time_ns() // 1_000_000
@@ -253,6 +265,7 @@ def build_tail_spec(
         isolation=Isolation(isolation),
         formats=RecordFormats(DataFormat(key_format), DataFormat(value_format)),
         detects_keys=detects_keys,
+        duration_s=duration_s,
     )
 
 

@@ -24,7 +24,9 @@ from ktui.adapters.cluster.mirror_topics import is_mirror_topic
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.data_formats import TEXT_FORMATS, DataFormat, RecordFormats
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
+from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc
 from ktui.adapters.records.account import GapKind
 from ktui.adapters.records.filters.hints import syntax_hint
@@ -185,6 +187,7 @@ async def tail_topic(
         await brokers.find_once()
         async with _open_tail(brokers, spec) as (engine, records), progress.track(engine):
             printer.use_samples(engine.state)
+            _stop_when_due(engine.state)
             stdout_closed = asyncio.create_task(output.wait_closed())  # also detected while no records arrive
             stdout_closed.add_done_callback(lambda _: records.close())
             async for batch in records:
@@ -292,6 +295,13 @@ def _open_tail(
     return open_search(cluster, spec)
 
 
+def _stop_when_due(read: TailContext) -> None:
+    """End the tail after its duration, if it has one. The matches that it holds by then are still printed."""
+    if (seconds := read.spec.duration_s) is not None:
+        message = f"Stopped after {format_exact_duration(round(seconds * 1000))}."
+        asyncio.get_running_loop().call_later(seconds, read.finish, StopReason.TIME, message)
+
+
 def _set_topic_width(columns: tail_text.MultiTopicColumns | None, engine: ActiveTail) -> None:
     """Size the topic column to the longest topic name, once. The topics are known before the first record arrives."""
     if columns is not None and not columns.topic_width:
@@ -327,9 +337,15 @@ def _finish(engine: ActiveTail, *, as_json: bool, printed: Collection[str]) -> i
     if stopped is StopReason.DELETED:
         return ExitCode.REFUSED
     is_complete = error is None and view.account.is_as_requested
+    wanted = view.spec.max_records or 0
+    is_short = stopped is StopReason.TIME and view.counts.matched < wanted
     if as_json:
-        return completeness_exit_code(is_complete=is_complete)
-    return report_completeness(is_complete=is_complete, remedy=RETRY if error else _remedy(view))
+        code = completeness_exit_code(is_complete=is_complete)
+    else:
+        if is_short:
+            print_error(f"Expected {counted(wanted, 'record')} (--max), but got {view.counts.matched:,}.")
+        code = report_completeness(is_complete=is_complete, remedy=RETRY if error else _remedy(view))
+    return ExitCode.UNHEALTHY if is_short and code is ExitCode.DONE else code
 
 
 def _remedy(view: TailSnapshot) -> str | None:
@@ -339,6 +355,8 @@ def _remedy(view: TailSnapshot) -> str | None:
         return f"{WAIT_FOR_TRANSACTION}, read past it with --isolation-level read_uncommitted"
     if kinds - {GapKind.UNDECODED, GapKind.CORRUPT}:
         return RETRY
+    if any(topic.has_suspect for topic in view.topics or (view,)):
+        return "Search for the stored key instead"
     return "Set up a format or schema that decodes the records" if GapKind.UNDECODED in kinds else None
 
 
@@ -475,7 +493,7 @@ def _print_summary(
 def _gap_messages(view: TailSnapshot) -> list[str]:
     """Return the messages of the gaps that the notes and the summary line do not already contain."""
     ending = view.message or ""
-    has_ended_early = view.stopped is not StopReason.END and view.spec.query.is_plain
+    has_ended_early = view.stopped not in (StopReason.END, StopReason.TIME) and view.spec.query.is_plain
     implied = _SUMMARIZED_GAPS if has_ended_early else {GapKind.INFERRED_PARTITION}
     messages = [
         gap.message

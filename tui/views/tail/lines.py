@@ -523,6 +523,8 @@ def empty_list_message(view: TailSnapshot, key: str) -> str:
         is_empty = isinstance(start, LastRecords | Earliest)
         return f"{'This topic is empty' if is_empty else 'No records yet'}. New records will appear here."
     no_matches = f"No matches in {counted(view.counts.seen, 'record')}"
+    if view.has_suspect:
+        return f"{no_matches}, but a stored key resembles the search key."
     if account.of_kind(GapKind.UNDECODED):
         return f"{no_matches}, but some could not be compared with the filter."
     if isinstance(start, Earliest) or account.starts_at_beginning:

@@ -226,7 +226,8 @@ async def test_missing_field_gets_one_hint_whose_name_works(text: str, value: by
     [
         ("key=c1", b"c42", True),
         ("key=8", b'{"id":7}', True),
-        ("key=x", b'{"id":7}', False),
+        ("key=x", b'{"id":7}', True),
+        ("key=x", b'{"id":true}', False),
         ("key=7", b'{"id":7,"line":1}', False),
         ('{"ID":7}', b'{"id":7}', False),
         ("key.ID=7", b'{"id":7}', False),

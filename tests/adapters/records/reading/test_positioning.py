@@ -14,7 +14,7 @@ from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.start import create_topic_lookup
 from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailCounts, TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import LastRecords, Since
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Since
 from tests.adapters.records.reading.start_offsets import look_up_starts
 from tests.support.clusters.simulated.presets import TwoBrokerCluster
 
@@ -106,6 +106,6 @@ async def test_start_offset_for_the_last_n_records_moves_back_to_allow_for_trans
 def test_tail_conclusion_reports_unreadable_batches(damaged: int, conclusion: str) -> None:
     places = [PartitionPosition(0, 0, 0, 0, True)]
     tail = TailSnapshot(
-        TailSpec(""), counts=TailCounts(damaged=damaged), places=places, stopped=StopReason.END
+        TailSpec("", EARLIEST), counts=TailCounts(damaged=damaged), places=places, stopped=StopReason.END
     )
     assert tail.account.conclusion == conclusion

@@ -53,6 +53,15 @@ def test_tail_starts_at_earliest_by_default_and_at_latest_when_following() -> No
     assert plain.isolation is Isolation.READ_COMMITTED
 
 
+@pytest.mark.parametrize(
+    ("options", "problem"),
+    [(["--for", "30s"], "Add -f"), (["-f", "--for", "0"], "--for"), (["-f", "--for", "soon"], "duration")],
+)
+def test_time_limit_needs_a_tail_that_follows_and_a_duration(options: list[str], problem: str) -> None:
+    result = CliRunner().invoke(tail, ["orders", "-b", "127.0.0.1:1", *options])
+    assert (result.exit_code, problem in result.output) == (2, True)
+
+
 def test_tail_prints_its_start_time_and_time_filter_bounds_in_utc() -> None:
     typed = spec(start="2026-01-31 12:00", where=("time>=2026-01-31 13:00+01:00 time<2026-02-01",))
     assert list(time_range_notes(typed)) == [

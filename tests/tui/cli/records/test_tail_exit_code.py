@@ -15,7 +15,7 @@ from ktui.adapters.client import held_back
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.query_spec import RecordQuery
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
+from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Offset
 from ktui.tui.cli.records import tail_runner
 from ktui.tui.cli.records.tail import tail
 from tests.support.clusters.simulated.partition import PRODUCER_ID, SimulatedPartition
@@ -24,6 +24,7 @@ from tests.support.clusters.simulated.presets import TwoBrokerCluster
 WAIT_S = 10.0
 SPEC = TailSpec("orders", EARLIEST, follows=False, bytes_per_s=None, wait_s=WAIT_S)
 COUNT = replace(SPEC, query=RecordQuery(count_by=()))
+WAIT = TailSpec("orders", LATEST, duration_s=3)
 EVERY_READ = pytest.mark.parametrize("spec", [SPEC, COUNT, replace(SPEC, topic="ord*")])
 PLAIN = [(b"k", b"v")]
 
@@ -103,6 +104,37 @@ async def test_parallel_transaction_is_read_without_a_wait_if_it_has_committed(
     log.append_other_transaction(commits=commits)
     end_later(log, 1)
     assert await run(spec) == (0, matches, ["uncommitted"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("topic", ["orders", "ord*"])
+@pytest.mark.parametrize(
+    ("most", "arrives_s", "code", "matched", "stopped"),
+    [
+        (1, 1, 0, 1, "max"),
+        (1, 4, 1, 0, "time"),
+        (2, 1, 1, 1, "time"),
+        (None, 1, 0, 1, "time"),
+        (None, 4, 0, 0, "time"),
+    ],
+)
+async def test_tail_follows_for_a_time_and_fails_if_too_few_records_arrive(
+    run, log, topic, most, arrives_s, code, matched, stopped
+):
+    asyncio.get_running_loop().call_later(arrives_s, log.append, PLAIN)
+    assert await run(replace(WAIT, topic=topic, max_records=most)) == (code, matched, [])
+    assert run.summary["stopped"] == stopped
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("most", "options", "code"),
+    [(1, (), 2), (None, (), 2), (1, ("--allow-incomplete",), 1), (None, ("--allow-incomplete",), 0)],
+)
+async def test_wait_on_an_offline_partition_does_not_claim_that_no_record_came(run, log, most, options, code):
+    log.leader = -1
+    result, _, gaps = await run(replace(WAIT, max_records=most), *options)
+    assert (result, gaps[0]) == (code, "unavailable")
 
 
 async def test_only_committed_records_are_read_past_an_open_transaction(run, log):
