@@ -214,6 +214,8 @@ class ResponseScanner:
         context.is_dirty = True
         if work.newest is not None:
             context.order.advance(cursor.partition, work.newest)
+        if cursor.stop is None and (cursor.first_end is None or cursor.is_read_through):
+            context.order.mark_live(cursor.partition)
         context.wake_delivery()
         if cursor.is_done or context.defers_others != context.should_defer_others:
             context.wake.set()

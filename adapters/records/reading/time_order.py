@@ -59,7 +59,9 @@ class _Segment:
         return self.start > 0 or len(self.times) >= _SEGMENT_RECORDS or self.kept >= _SEGMENT_BYTES
 
 
-_END: Final = _Place(1 << 63, 0, 0)
+_LAST: Final = 1 << 63
+"""A value above any timestamp, topic position or partition."""
+_END: Final = _Place(_LAST, _LAST, _LAST)
 
 
 class _Run(NamedTuple):
@@ -127,6 +129,7 @@ class TimestampMerger:
         self._most_held = most_held or MAX_HELD_BYTES
         self._by_partition: dict[int, _PartitionQueue] = {}
         self._kept = 0
+        self._live: set[int] = set()
         self.released = asyncio.Event()
         """Set when records leave the buffer."""
 
@@ -141,6 +144,10 @@ class TimestampMerger:
         """Record that a partition has been scanned up to a timestamp, with or without matches."""
         waiting = self._queue_for(partition)
         waiting.read_to = max(waiting.read_to, time_ms)
+
+    def mark_live(self, partition: int) -> None:
+        """Stop waiting for a partition's records of an equal time. Past its backlog, there may be no end to them."""
+        self._live.add(partition)
 
     def is_full(self, partition: int) -> bool:
         """Return whether a partition exceeds its share of memory, so that others must be read first."""
@@ -171,7 +178,7 @@ class TimestampMerger:
 
     def safe_until(self, awaited: Iterable[int], topic: int) -> _Place:
         """Return the place up to which the next step can release records in order."""
-        limits = [(self._queue_for(partition).read_to, topic, partition) for partition in awaited]
+        limits = [(self._queue_for(partition).read_to, partition) for partition in awaited]
         ends = sorted(
             (segment.times[-1], partition, len(segment.times) - segment.start)
             for partition, waiting in self._by_partition.items()
@@ -180,9 +187,10 @@ class TimestampMerger:
         room = max(_STEP_RECORDS, _STEP_RECORDS_PER_PARTITION * len(self._by_partition))
         for time, partition, count in ends:
             if (room := room - count) <= 0:
-                limits.append((time, topic, partition))
+                limits.append((time, partition))
                 break
-        return _Place(*min(limits, default=_END))
+        places = [(time, _LAST, _LAST) if one in self._live else (time, topic, one) for time, one in limits]
+        return _Place(*min(places, default=_END))
 
     def take(self, until: _Place, topic: int) -> list[_Run]:
         """Remove and return the records up to a place, partition by partition."""
@@ -203,6 +211,7 @@ class TimestampMerger:
         """
         if wanted is None:
             self._by_partition.clear()
+            self._live.clear()
             self._kept = 0
             return 0
         count = len(self)

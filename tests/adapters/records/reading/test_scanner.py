@@ -60,3 +60,40 @@ def test_tail_pauses_within_a_response_and_still_delivers_every_record_in_order(
     assert delivered == sorted(set(delivered))
     assert len(delivered) == len(ages) * COUNT
     assert max(held) <= 7
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("timestamp", [-1, 10**12])
+@pytest.mark.parametrize(("per_batch", "receiving_s"), [(1, 0), (10, 0.3)])
+def test_busy_partition_does_not_hold_back_others_with_the_same_timestamp(
+    timestamp, per_batch, receiving_s, monkeypatch
+):
+    """The backlog is in partition order. New records cannot be, because the first partition has no end."""
+    monkeypatch.setattr(time_order, "_STEP_RECORDS", 5)
+    monkeypatch.setattr(time_order, "_STEP_RECORDS_PER_PARTITION", 1)
+    delivered = []
+
+    async def follow(cluster):
+        async with stream_tail(cluster, TailSpec("t", EARLIEST)) as (_, records):
+            async for some in records:
+                delivered.extend((each.partition, each.offset) for each in some)
+                await asyncio.sleep(receiving_s)
+
+    async def run():
+        cluster = TwoBrokerCluster()
+        busy, quiet = cluster.create("t", 2)
+        for log in (busy, quiet):
+            log.append_at(timestamp, timestamp)
+        following = asyncio.create_task(follow(cluster))
+        await asyncio.sleep(2)
+        for step in range(100):
+            busy.append_at(*[timestamp] * per_batch)
+            if step == 30:
+                quiet.append_at(timestamp)
+            await asyncio.sleep(0.05)
+        following.cancel()
+        await asyncio.wait([following])
+
+    run_virtual(run(), monkeypatch)
+    assert delivered[:4] == [(0, 0), (0, 1), (1, 0), (1, 1)]
+    assert (1, 2) in delivered
