@@ -17,9 +17,8 @@ def has_stray_bytes(data: bytes) -> bool:
     """Return whether data is text with a few invalid bytes. Numbers and UUIDs can look like that by chance."""
     if len(data) <= 8 or (len(data) == 16 and not data.startswith(b'{"')):
         return False
-    if has_binary_start(
-        data
-    ):  # Dropping the invalid bytes, which is slow, would keep its control characters.
+    # Dropping the invalid bytes is slow, and would keep the control characters.
+    if has_binary_start(data):
         return False
     valid = data.decode("utf-8", "ignore").encode()
     return 0 < len(data) - len(valid) <= _MAX_STRAY_SHARE * len(data) and is_text(valid)
