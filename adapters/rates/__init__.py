@@ -1,7 +1,7 @@
 """Throughput of topics, partitions, brokers and the cluster, with its history.
 
 Message rates are differences between end offsets. A missing sample is a gap, never a zero. A series restarts
-when an offset decreases, the topic is recreated, or a leader epoch decreases. Byte rates are estimated from the
+when an offset decreases, the topic is recreated, or a leader epoch decreases. Byte rates (`byte_rates/`) are the
 growth of the leaders' logs, unless the brokers' own metrics are available. Partitions have a history only while
 they are visible, marked or charted, up to 5,000 partitions.
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from heapq import nlargest, nsmallest
 from math import inf, sqrt
 from typing import Final
@@ -11,7 +11,7 @@ from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.activity import MAX_CHANGES
 from ktui.adapters.rates.chance import are_apart, surprise
 from ktui.adapters.rates.change_rule import BEYOND_CHANCE_RECORDS, BLOCK_S, TrafficChange, find_change
-from ktui.adapters.rates.periods import FRAME_S
+from ktui.adapters.rates.periods import FRAME_S, Period
 from ktui.adapters.rates.snapshot import RatesSnapshot
 
 SHOWN_S: Final = 900
@@ -46,8 +46,18 @@ class ChangeFinder:
         self._waiting: dict[str, float] = {}
         """The suspects that have yet to get their turn, with their rank. The lowest is next."""
 
-    def check(self, rates: RatesSnapshot, names: Collection[str], *, is_new: bool = False) -> Steps[None]:
-        """Update the changes of these topics. `is_new` says that none has been looked at in this history."""
+    def check(
+        self,
+        rates: RatesSnapshot,
+        names: Collection[str],
+        *,
+        is_new: bool = False,
+        record_size: Callable[[str], float | None] = lambda name: None,
+    ) -> Steps[None]:
+        """Update the changes of these topics. `is_new` says that none has been looked at in this history.
+
+        Byte rates need `record_size`, because the rule judges chance by the number of records.
+        """
         self._checks += 1
         unseen = set(names) if is_new else self._unseen
         self._unseen = {name for name in unseen if rates.per_s(name) is None}
@@ -60,9 +70,11 @@ class ChangeFinder:
                 yield
         for name in nsmallest(MAX_CHANGES, self._waiting, key=self._waiting.__getitem__):
             if self._waiting.pop(name, None) is not None and (current := rates.per_s(name)) is not None:
-                self._known[name] = find_change(
-                    rates.periods(name, 2 * SHOWN_S), current, self._known.get(name)
-                )
+                periods = rates.periods(name, 2 * SHOWN_S)
+                if size := record_size(name):
+                    self._known[name] = _find_byte_change(periods, current, self._known.get(name), size)
+                else:
+                    self._known[name] = find_change(periods, current, self._known.get(name))
             yield
         self.changes = _worth_showing(self._known, rates.at)
         self._known = dict(self.changes)
@@ -91,6 +103,18 @@ class ChangeFinder:
         if is_due and (known or _may_have_changed(rates, name, _known_rates(frames, slot))):
             return self._checks
         return None
+
+
+def _find_byte_change(
+    periods: Sequence[Period], current: float, known: TrafficChange | None, record_size: float
+) -> TrafficChange | None:
+    """Apply the rule to byte rates, expressed in records of the given size."""
+
+    def scaled(change: TrafficChange | None, factor: float) -> TrafficChange | None:
+        return change and change._replace(before=factor * change.before, after=factor * change.after)
+
+    records = [Period(start, end, rate / record_size) for start, end, rate in periods]
+    return scaled(find_change(records, current / record_size, scaled(known, 1 / record_size)), record_size)
 
 
 def _known_rates(frames: Iterable[Sequence[float]], slot: int | None) -> list[float]:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import field
 from typing import Final
 
+from ktui.adapters.rates.keys import ClusterKey
 from ktui.adapters.rates.request_counters import RequestCounters
 from ktui.adapters.rates.sleep import SleepDetector
 from ktui.frozen import frozen
@@ -89,6 +90,27 @@ class ExactRates:
             for broker, rates in self._rates.items()
             if clock - rates.clock <= max_age_s(self._intervals_s.get(broker, 0.0))
         }
+
+
+def counted_bytes_in(
+    counted: Mapping[int, BrokerRates], brokers: Collection[int], key: str | int | ClusterKey
+) -> float | None:
+    """Return the incoming byte rate according to broker metrics, or None if they are missing or incomplete."""
+    if isinstance(key, int):
+        rates = counted.get(key)
+        return rates.bytes_in if rates else None
+    if not counted or not all(broker in counted for broker in brokers):
+        return None
+    if isinstance(key, str):
+        reported = [rates.topic_bytes_in[key] for rates in counted.values() if key in rates.topic_bytes_in]
+        return sum(reported) if reported else None
+    return sum_or_none(rates.bytes_in for rates in counted.values())
+
+
+def sum_or_none(values: Iterable[float | None]) -> float | None:
+    """Return the sum of the values, or None if any of them is None."""
+    known = list(values)
+    return None if None in known else sum(value for value in known if value is not None)
 
 
 def max_age_s(interval_s: float) -> float:

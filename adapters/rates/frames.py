@@ -10,7 +10,8 @@ from __future__ import annotations
 from array import array
 from collections import deque
 from collections.abc import Sequence
-from math import ceil, isnan, nan
+from itertools import takewhile
+from math import ceil, inf, isnan, nan
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.steps import Steps
@@ -98,6 +99,16 @@ class SlotWipe(NamedTuple):
     slot: int
 
 
+class SlotCorrection(NamedTuple):
+    """A journal entry for a value that replaced the incomplete one in the frame of a monotonic time."""
+
+    slot: int
+    clock: float
+    value: float
+
+
+HistoryEdit = SlotBackfill | SlotCorrection | SlotWipe
+
 TIERS: Final = (HistoryTier(1.0, 300), HistoryTier(10.0, 360), HistoryTier(300.0, 288))
 """The default resolutions, which cover five minutes, an hour and a day."""
 
@@ -112,7 +123,7 @@ class FrameHistory:
         self.tiers = tuple(tiers)
         self._frames: tuple[deque[RateFrame], ...] = tuple(deque() for _ in tiers)
         self._bucket_ends = [0.0] * len(tiers)
-        self._journal: list[SlotBackfill | SlotWipe] | None = None
+        self._journal: list[HistoryEdit] | None = None
 
     @classmethod
     def from_frames(
@@ -126,7 +137,7 @@ class FrameHistory:
             frames._bucket_ends[number] = last[0].clock + tier.step_s if last else 0.0
         return frames
 
-    def drain_changes(self) -> list[SlotBackfill | SlotWipe]:
+    def drain_changes(self) -> list[HistoryEdit]:
         """Return the edits made to earlier frames since the previous call. The first call starts the journal."""
         changes = self._journal or []
         self._journal = []
@@ -177,6 +188,21 @@ class FrameHistory:
                 if frame.clock <= until:
                     frame.values.extend([nan] * (slot + 1 - len(frame.values)))
                     frame.values[slot] = value
+
+    def correct(self, slot: int, clock: float, value: float) -> None:
+        """Replace a slot's value in one recent frame, and in the coarser mean that already includes it."""
+        if self._journal is not None:
+            self._journal.append(SlotCorrection(slot, clock, value))
+        fine, coarse = self._frames[:2]
+        for frame in takewhile(lambda frame: frame.clock >= clock, reversed(fine)):
+            if frame.clock == clock and slot < len(frame.values):
+                frame.values[slot] = value
+        if coarse and clock <= coarse[-1].clock and slot < len(coarse[-1].values):
+            mean = coarse[-1]
+            start = coarse[-2].clock if len(coarse) > 1 else -inf
+            finer = [f.values[slot] for f in fine if start < f.clock <= mean.clock and slot < len(f.values)]
+            if finer:
+                mean.values[slot] = _coarse_mean(finer, mean.values[slot])
 
     def wipe(self, slot: int) -> None:
         """Erase the history of a slot so that the slot can be reused."""

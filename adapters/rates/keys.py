@@ -26,7 +26,9 @@ class RateMethod(StrEnum):
     OFFSETS = "offsets"
     """End offset deltas. These count replicated records, including transaction markers and aborted records."""
     LOG_GROWTH = "log-growth"
-    """An estimate: the message rate times the mean record size, derived from the growth of the leaders' logs."""
+    """The growth of the leaders' logs."""
+    RECORD_SIZE = "record-size"
+    """An estimate from the record count and an earlier record size, because a log shrank or its leader changed."""
     METRICS = "metrics"
     """The brokers' own counters."""
 

@@ -27,9 +27,12 @@ def partition_share(rates: RatesSnapshot, topic: str, index: int) -> float | Non
 
 def bytes_per_day(rates: RatesSnapshot, topic: str) -> float | None:
     """Return the bytes that a topic receives per day. With under a minute of history, use its current rate."""
-    slot = rates.topics.slots.get(topic)
-    if slot is not None and (size := rates.record_bytes(topic)) is not None:
-        frames = _coarse_frames(rates)
+    is_measured = rates.byte_series is not None
+    # Recordings of earlier releases have only the message rates and a record size.
+    history, size = (rates.in_bytes, 1.0) if is_measured else (rates, rates.record_bytes(topic))
+    slot = history.topics.slots.get(topic)
+    if slot is not None and size is not None:
+        frames = _coarse_frames(history)
         known = [rate for frame in frames if slot < len(frame.values) and (rate := frame.values[slot]) >= 0]
         if len(known) >= _MIN_COARSE_FRAMES:
             return sum(known) / len(known) * size * _DAY_S
@@ -39,6 +42,8 @@ def bytes_per_day(rates: RatesSnapshot, topic: str) -> float | None:
 
 def has_traffic_left_window(before: RatesSnapshot, rates: RatesSnapshot) -> bool:
     """Return whether `bytes_per_day` may have changed since `before`, even if nothing was written."""
+    if rates.byte_series is not None:
+        before, rates = before.in_bytes, rates.in_bytes
     earlier = _coarse_frames(before)
     return earlier[-1:] != _coarse_frames(rates)[-1:] and any(any(frame.values) for frame in earlier)
 

@@ -95,6 +95,11 @@ class KeyedSeries[K]:
         self._current[slot] = value
         self._shown[slot] = NO_VALUE if shown is None else shown
 
+    def show(self, key: K, shown: float) -> None:
+        """Set a key's rate for display, without changing its history."""
+        slot = self.slot(key)
+        self._shown[slot] = shown
+
     def set_default(self, key: K, value: float) -> None:
         """Set the rate that a key has from now on in frames for which it receives no sample."""
         slot = self._slots.get(key)

@@ -70,6 +70,11 @@ class SmoothedRate:
         """Return the average as a frame stores it, or None if it is unknown."""
         return pack_lower_bound(self.value) if self._is_partial and self.value is not None else self.value
 
+    @property
+    def window(self) -> tuple[int, float]:
+        """Return the number of latest samples that the value averages, and their duration."""
+        return len(self._times) - 1 - self._window, self._times[-1] - self._times[self._window]
+
     def add(self, rate: float, seconds: float) -> float:
         """Add the mean rate over the last `seconds`, and return the updated average."""
         return self._add(rate, seconds, is_partial=False)

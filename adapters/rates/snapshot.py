@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from array import array
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -12,8 +12,9 @@ from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.byte_rates.snapshot import ByteSeries
 from ktui.adapters.rates.change_rule import TrafficChange
-from ktui.adapters.rates.exact import BrokerRates
+from ktui.adapters.rates.exact import BrokerRates, counted_bytes_in, sum_or_none
 from ktui.adapters.rates.frames import TIERS, RateFrame, unpack_rate
 from ktui.adapters.rates.keys import (
     CLUSTER,
@@ -32,6 +33,7 @@ from ktui.adapters.rates.smoothing import WINDOW_S, SmoothedRate
 from ktui.lower_bound import LowerBound, derived_from
 
 SMOOTHING_FRAMES: Final = round(WINDOW_S / TIERS[0].step_s)
+HEAVY_SHARE: Final = 0.2
 CACHED_BUSIEST: Final = 100
 """The number of busiest topics that are cached after the first query."""
 
@@ -84,6 +86,7 @@ class RatesSnapshot:
     """Topics that have never had traffic, with the monotonic time since which they are known to be idle."""
     record_sizes: Mapping[str, float] = field(default_factory=dict)
     total_record_sizes: Mapping[int | ClusterKey, float] = field(default_factory=dict)
+    """The record sizes of brokers and the cluster, which only recordings without `byte_series` have."""
     exact: Mapping[int, BrokerRates] = field(default_factory=dict)
     pins_left_out: int = 0
     """The number of pinned partitions that have no history because of the partition limit."""
@@ -92,6 +95,8 @@ class RatesSnapshot:
     """The traffic before the first samples. Only a console adds it, for display, and no rate here includes it."""
     application_totals: SeriesSnapshot[int | ClusterKey] = field(default=EMPTY_TOTAL_SERIES, kw_only=True)
     """`totals` without Kafka's internal topics. It is empty in recordings of earlier releases."""
+    byte_series: ByteSeries | None = field(default=None, kw_only=True)
+    """The byte rates, which `bytes_per_s` and `in_bytes` present. Recordings of earlier releases have none."""
     changes: Mapping[str, TrafficChange] | None = field(default=None, kw_only=True)
     """The recent traffic changes by topic. They are not recorded, because the history implies them."""
     _has_lower_bounds: bool = field(default=False, init=False, repr=False)
@@ -116,6 +121,23 @@ class RatesSnapshot:
         """Return a view with lower bounds whose totals leave out internal topics, or None if it was not recorded."""
         totals = self.application_totals
         return replace(self, totals=totals).with_lower_bounds if totals.slots else None
+
+    @cached_property
+    def in_bytes(self) -> RatesSnapshot:
+        """Return a view whose rates and histories are in bytes. Its time is the end of the measured history."""
+        series = self.byte_series
+        if series is None:
+            return EMPTY_RATES
+        frames = series.totals.tiers[0]
+        return RatesSnapshot(
+            self.revision,
+            frames[-1].at if frames else self.at,
+            frames[-1].clock if frames else self.clock,
+            active_period_s=TIERS[1].step_s,
+            topics=_in_all_tiers(series.topics),
+            totals=_in_all_tiers(series.totals),
+            quiet=self.quiet,
+        )
 
     def with_changes(self, changes: Mapping[str, TrafficChange]) -> RatesSnapshot:
         newest = sorted(changes.items(), key=lambda item: -item[1].at)
@@ -178,17 +200,31 @@ class RatesSnapshot:
 
     def bytes_per_s(self, key: str | int | ClusterKey) -> BytesRate | None:
         """Return the incoming byte rate of a topic, broker or the cluster, without replication, or None if unknown."""
-        exact = self._exact_bytes_in(key)
-        if exact is not None:
-            return BytesRate(exact, RateMethod.METRICS)
+        counted = counted_bytes_in(self.exact, self._brokers, key) if self.exact else None
+        if counted is not None:
+            return BytesRate(counted, RateMethod.METRICS)
         messages = self.per_s(key)
-        if not messages:
-            is_unknown = messages is None or isinstance(messages, LowerBound)
-            return None if is_unknown else BytesRate(0.0, RateMethod.LOG_GROWTH)
-        size = self.record_sizes.get(key) if isinstance(key, str) else self.total_record_sizes.get(key)
-        if size is None:
+        if messages is None or (isinstance(messages, LowerBound) and not messages):
             return None
-        return BytesRate(derived_from([messages], messages * size), RateMethod.LOG_GROWTH)
+        series = self.byte_series
+        rate = None
+        if series is not None:
+            rate = (
+                series.topics.measured_rate(key) if isinstance(key, str) else series.totals.measured_rate(key)
+            )
+        if not (
+            messages or rate
+        ):  # The last interval of the log sizes can include records from before a pause.
+            return BytesRate(0.0, RateMethod.LOG_GROWTH)
+        if series is None:
+            size = self.record_sizes.get(key) if isinstance(key, str) else self.total_record_sizes.get(key)
+            if size is None:
+                return None
+            return BytesRate(derived_from([messages], messages * size), RateMethod.RECORD_SIZE)
+        if rate is None or (isinstance(rate, LowerBound) and not self._has_lower_bounds):
+            return None
+        method = RateMethod.RECORD_SIZE if key in series.estimated else RateMethod.LOG_GROWTH
+        return BytesRate(derived_from([messages], rate), method)
 
     def bytes_out_per_s(self, key: str | int | ClusterKey) -> float | None:
         """Return the byte rate sent to consumers, or None if broker metrics are unavailable."""
@@ -199,7 +235,7 @@ class RatesSnapshot:
             return None
         if isinstance(key, str):
             return sum(rates.topic_bytes_out.get(key, 0.0) for rates in self.exact.values())
-        return _sum_or_none(rates.bytes_out for rates in self.exact.values())
+        return sum_or_none(rates.bytes_out for rates in self.exact.values())
 
     def handler_idle(self, broker: int) -> float | None:
         """Return the fraction of time that a broker's request handlers are idle, or None without broker metrics."""
@@ -231,11 +267,16 @@ class RatesSnapshot:
             and not any(any(frame.values) for frame in self.topics.tiers[0][-frames:])
             and self.totals.shown.tobytes() == other.totals.shown.tobytes()
             and self.topics.shown.tobytes() == other.topics.shown.tobytes()
+            and self._shown_bytes == other._shown_bytes
             and self.unmeasured == other.unmeasured
             and self.changes == other.changes
             and self.past is other.past
             and (self.past is None or other.at - frames > self.past.end_ms / 1000)
         )
+
+    @property
+    def _shown_bytes(self) -> bytes:
+        return self.byte_series.topics.shown.tobytes() if self.byte_series else b""
 
     @property
     def shows_past(self) -> bool:
@@ -256,6 +297,17 @@ class RatesSnapshot:
     def _busiest(self) -> tuple[str, ...]:
         """Return the cached ranking of topic names by rate, highest first."""
         return tuple(name for _, name in nlargest(CACHED_BUSIEST, self._active_topics()))
+
+    @cached_property
+    def heaviest(self) -> tuple[str, ...]:
+        """Return the topics that each carry at least `HEAVY_SHARE` of the cluster's bytes, heaviest first."""
+        rates = self.with_lower_bounds
+        total = rates.bytes_per_s(CLUSTER)
+        if not (total and total.per_s):
+            return ()
+        # The measured rates choose the candidates, because broker metrics are slower to look up.
+        found = ((rates.bytes_per_s(name), name) for name in self.in_bytes.busiest(round(1 / HEAVY_SHARE)))
+        return tuple(name for rate, name in found if rate and rate.per_s >= HEAVY_SHARE * total.per_s)
 
     def _active_topics(self) -> Iterator[tuple[float, str]]:
         """Yield (rate, name) for each topic whose rate is above zero."""
@@ -312,29 +364,20 @@ class RatesSnapshot:
         rates = [rate for frame in frames if index < len(frame.values) and (rate := frame.values[index]) >= 0]
         return SmoothedRate.of(rates)
 
-    def _exact_bytes_in(self, key: str | int | ClusterKey) -> float | None:
-        """Return the incoming byte rate according to broker metrics, or None if they are missing or incomplete."""
-        if isinstance(key, int):
-            rates = self.exact.get(key)
-            return rates.bytes_in if rates else None
-        if not self._has_all_counters:
-            return None
-        if isinstance(key, str):
-            reported = [r.topic_bytes_in[key] for r in self.exact.values() if key in r.topic_bytes_in]
-            return sum(reported) if reported else None
-        return _sum_or_none(rates.bytes_in for rates in self.exact.values())
+    @cached_property
+    def _brokers(self) -> frozenset[int]:
+        return frozenset(key for key in self.totals.slots if key is not CLUSTER)
 
     @cached_property
     def _has_all_counters(self) -> bool:
         """Return whether metrics are available for every broker."""
-        brokers = {key for key in self.totals.slots if key is not CLUSTER}
-        return bool(self.exact) and brokers <= self.exact.keys()
+        return bool(self.exact) and self._brokers <= self.exact.keys()
 
 
-def _sum_or_none(values: Iterable[float | None]) -> float | None:
-    """Return the sum of the values, or None if any of them is None."""
-    known = list(values)
-    return None if None in known else sum(value for value in known if value is not None)
+def _in_all_tiers[K](series: SeriesSnapshot[K]) -> SeriesSnapshot[K]:
+    """Return a byte series whose latest ten-second frames stand in for the frames of one second."""
+    latest = series.tiers[0][-round(TIERS[0].count / TIERS[1].step_s) :]
+    return series._replace(tiers=(latest, *series.tiers))
 
 
 EMPTY_RATES: Final = RatesSnapshot()

@@ -10,12 +10,12 @@ from typing import Final
 
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.byte_rates.store import ByteRates
 from ktui.adapters.rates.changes import CHECK_INTERVAL_S, ChangeFinder
 from ktui.adapters.rates.exact import ExactRates
-from ktui.adapters.rates.frames import TIERS, HistoryTier, pack_lower_bound, tier_limits
+from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, pack_lower_bound, tier_limits
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.partition_history import PartitionHistory
-from ktui.adapters.rates.record_sizes import RecordSizes
 from ktui.adapters.rates.series import NO_VALUE, KeyedSeries
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.rates.topic_values import TopicValues
@@ -24,6 +24,8 @@ from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.frozen import frozen
 
 MEMORY_BYTES: Final = 32_000_000
+BYTES_MEMORY_SHARE: Final = 0.25
+"""The part of the memory that the history of the byte rates may take."""
 TOPICS_PER_STEP: Final = 500
 """The number of topics processed before yielding to the event loop."""
 BACKFILL_TICKS: Final = 1.5
@@ -62,7 +64,7 @@ class RateStore:
         self.totals = RateTotals()
         self._application_totals = RateTotals()
         self.partitions = PartitionHistory()
-        self.sizes = RecordSizes()
+        self.byte_rates = ByteRates()
         self.exact = ExactRates()
         self._quiet = TopicValues()
         """The topics without a slot that are known to be idle, with the monotonic time since which they have
@@ -79,19 +81,32 @@ class RateStore:
         self._limits = tier_limits(self._tiers, 1, memory_bytes)
         self._revision = 0
 
+    @property
+    def histories(self) -> tuple[FrameHistory, ...]:
+        """Return the histories whose earlier frames can change: topics, totals, and totals of applications."""
+        return self.topics.frames, self.totals.slots.frames, self._application_totals.slots.frames
+
+    def update_bytes(
+        self, at: float, clock: float, tracks: Mapping[str, TopicRateTracker], brokers: Collection[int]
+    ) -> Steps[None]:
+        """Bring the byte rates up to date at the end of a tick, yielding to the event loop."""
+        memory_bytes = int(BYTES_MEMORY_SHARE * self._memory_bytes)
+        return self.byte_rates.update(at, clock, tracks, brokers, self.exact.snapshot(clock), memory_bytes)
+
     def record_tick(self, tick: Tick, tracks: Mapping[str, TopicRateTracker]) -> Steps[None]:
         """Record a tick's samples for topics, partitions, brokers and the cluster, yielding to the event loop."""
         self.topics.begin()
-        sums = TickSums(self.sizes)
+        sums = TickSums()
         internal = [tracks[name] for name in sorted(KAFKA_TOPICS) if name in tracks]
         others = [track for name, track in tracks.items() if name not in KAFKA_TOPICS]
         yield from self._record_topics(others, tick, sums)
-        self._application_totals.update(sums, tick.brokers, tick.seconds)
+        self._application_totals.update(sums, tick.brokers, tracks, tick.clock)
         yield from self._record_topics(internal, tick, sums)
-        self.totals.update(sums, tick.brokers, tick.seconds)
+        self.totals.update(sums, tick.brokers, tracks, tick.clock)
         self.partitions.put(tracks, tick.at, tick.clock, tick.began)
         totals_bytes = self.totals.slots.frames.bytes + self._application_totals.slots.frames.bytes
         available_bytes = self._memory_bytes - self.partitions.bytes - totals_bytes
+        available_bytes -= self.byte_rates.history_bytes
         self._limits = tier_limits(self._tiers, len(self.topics), available_bytes)
         yield
         yield from self._push_frames(tick.at, tick.clock)
@@ -154,7 +169,7 @@ class RateStore:
         name = track.name
         before = track.covers_from
         seconds = tick.clock - before if before is not None else tick.seconds
-        track.shown.add(rate, seconds)
+        track.smooth(rate, seconds)
         track.missed = 0
         track.has_value = True
         track.covers_from = tick.clock
@@ -199,7 +214,7 @@ class RateStore:
         if measured > 0 and track.name not in self.topics:
             self._start_series(track.name, tick.began)
         if track.missed >= MAX_MISSED_SAMPLES or not track.has_value:
-            track.shown.add_lower_bound(measured, tick.seconds)
+            track.smooth_lower_bound(since, tick.seconds)
             self._quiet.drop(track.name)
         self._write_rate(track, pack_lower_bound(measured))
 
@@ -259,7 +274,7 @@ class RateStore:
             self.topics.release(name)
             self._quiet.drop(name)
             self._unconfirmed.pop(name, None)
-            self.sizes.forget(name)
+            self.byte_rates.forget(name)
         self._finder.forget(names)
 
     def names(self) -> set[str]:
@@ -294,8 +309,8 @@ class RateStore:
             totals=self.totals.slots.snapshot(),
             partitions=self.partitions.snapshot(),
             quiet=self._quiet.snapshot(),
-            record_sizes=self.sizes.snapshot(),
-            total_record_sizes=self.totals.record_bytes,
+            record_sizes=self.byte_rates.record_sizes.snapshot(),
+            byte_series=self.byte_rates.series,
             exact=self.exact.snapshot(clock),
             pins_left_out=self.partitions.left_out,
             unmeasured=self.totals.unmeasured,

@@ -10,6 +10,7 @@ from typing import Final
 from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.last_offsets import LastEndOffsets
+from ktui.adapters.rates.partition_means import PartitionMeans
 from ktui.adapters.rates.smoothing import SmoothedRate
 
 UNKNOWN: Final = -1
@@ -39,10 +40,12 @@ class TopicRateTracker:
         "has_value",
         "id",
         "idle_since",
+        "means",
         "missed",
         "moved_at",
         "name",
         "rates",
+        "settings",
         "shown",
         "stamps",
         "table",
@@ -71,6 +74,7 @@ class TopicRateTracker:
         self.gap_from: float | None = None
         """The start of the first missed tick that no complete sample has followed yet."""
         self.shown = SmoothedRate()
+        self.means = PartitionMeans()
         self.idle_since: float | None = None
         """The monotonic time of the first sample without traffic, or None if the topic is active or unmeasured."""
         self.has_value = False
@@ -79,12 +83,14 @@ class TopicRateTracker:
         """The start of the period that the next rate covers, or None after a failed sample, when it covers only
         its own tick.
         """
+        self.settings = topic.settings
         self.missed = 0
         """The number of consecutive ticks in which a due sample was missing."""
         self.update_metadata(topic)
 
     def update_metadata(self, topic: Topic) -> bool:
         """Apply the topic's current metadata, and return whether the offset requests must be rebuilt."""
+        self.settings = topic.settings
         if topic.table is self.table and topic.id == self.id:
             return False
         leaders = column(topic.table, Column.LEADER).tolist()
@@ -111,6 +117,7 @@ class TopicRateTracker:
         self.covers_from = None
         self.has_value = False
         self.shown.reset()
+        self.means = PartitionMeans()
 
     def _grow(self, count: int) -> None:
         """Extend the per-partition arrays to `count` partitions with unknown values."""
@@ -214,6 +221,23 @@ class TopicRateTracker:
     def rate(self) -> float:
         """Return the topic's total message rate, or NaN if the rate of any partition is unknown."""
         return sum(self.rates) if self.groups else nan
+
+    def smooth(self, rate: float, seconds: float) -> None:
+        """Add the topic's complete `rate` to its displayed rate."""
+        was_busy = self.shown.value
+        if self.shown.add(rate, seconds) or was_busy:
+            self.means.add(self.rates, seconds, self.shown)
+
+    def smooth_lower_bound(self, since: float, seconds: float) -> None:
+        """Add the rate of the partitions that were measured after `since` to the displayed rate."""
+        self.shown.add_lower_bound(self.measured_rate(since), seconds)
+        pairs = zip(self.rates, self.stamps, strict=True)
+        measured = [rate if since < stamp and rate == rate else 0.0 for rate, stamp in pairs]
+        self.means.add(measured, seconds, self.shown)
+
+    def may_have_records_after(self, clock: float) -> bool:
+        """Return whether an end offset has moved since a monotonic time, or could not be sampled."""
+        return self.moved_at > clock or (self.has_value and self.missed > 0)
 
     def measured_rate(self, since: float) -> float:
         """Return the total rate of the partitions that were measured after `since`, or NaN if there are none."""

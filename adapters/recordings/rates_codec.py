@@ -4,25 +4,38 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Iterable, Mapping, Sequence
+from math import inf
 from typing import Any, Final
 
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.byte_rates.snapshot import BYTE_TIERS, ByteSeries
 from ktui.adapters.rates.exact import BrokerRates
-from ktui.adapters.rates.frames import TIERS, RateFrame, SlotBackfill, SlotWipe
+from ktui.adapters.rates.frames import (
+    TIERS,
+    HistoryEdit,
+    HistoryTier,
+    RateFrame,
+    SlotBackfill,
+    SlotCorrection,
+    SlotWipe,
+)
 from ktui.adapters.rates.keys import CLUSTER, ClusterKey, UnmeasuredPartitions
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.series import SeriesSnapshot
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.recordings.json_codec import from_plain, to_plain
 from ktui.adapters.recordings.payload import Blobs, blob_appender
-from ktui.adapters.recordings.rates_state import RatesState, ReplayedHistory
+from ktui.adapters.recordings.rates_state import RatesState, ReplayedByteHistory, ReplayedHistory
 from ktui.adapters.recordings.tables import from_little_endian, little_endian
 
-HistoryEdit = SlotBackfill | SlotWipe
 _CLUSTER_KEY: Final = "cluster"
 _APPLICATIONS: Final = "applications"
 """An optional field, which earlier releases neither write nor read."""
+_BYTES: Final = "bytes"
+"""An optional field too. A delta has it only if the byte rates have changed."""
+_EDITS: Final = {len(kind._fields): kind for kind in (SlotWipe, SlotCorrection, SlotBackfill)}
+"""The kinds of edits, which are told apart by their length."""
 _TOPIC_MAPS: Final = ("quiet", "record_sizes")
 
 
@@ -35,6 +48,7 @@ def encode_rates(view: RatesSnapshot, blobs: Blobs) -> Any:
         _APPLICATIONS: _encode_history(view.application_totals, blobs),
         "partitions": [[name, _encode_samples(frames, blobs)] for name, frames in view.partitions.items()],
         **{map_name: _encode_map_delta(getattr(view, map_name), {}) for map_name in _TOPIC_MAPS},
+        **_encode_bytes(view.byte_series, None, blobs),
     }
 
 
@@ -52,6 +66,7 @@ def decode_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
             )
         _apply_header(state, written)
         _apply_map_deltas(state, written)
+        _apply_bytes(state, written, blobs)
     except (TypeError, ValueError, KeyError, IndexError) as error:
         raise ProtocolError(f"rates cannot be read: {error}") from error
     return state
@@ -60,21 +75,20 @@ def decode_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
 def encode_rates_delta(
     view: RatesSnapshot,
     before: RatesSnapshot,
-    topic_notes: Iterable[HistoryEdit],
-    total_notes: Iterable[HistoryEdit],
+    edits: Sequence[Iterable[HistoryEdit]],
     blobs: Blobs,
 ) -> Any:
     """Encode the difference between the rates snapshots `before` and `view`.
 
-    The notes list the edits that were made to earlier samples in the meantime.
+    `edits` lists what was changed in earlier samples in the meantime, for each of `RateStore.histories`.
     """
-    total_notes = tuple(total_notes)  # Both kinds of totals have the same slots, and so the same edits.
+    topic_notes, total_notes, application_notes = edits
     return {
         **_encode_header(view, before),
         "topics": _encode_history_delta(view.topics, before.topics, topic_notes, blobs),
         "totals": _encode_history_delta(view.totals, before.totals, total_notes, blobs),
         _APPLICATIONS: _encode_history_delta(
-            view.application_totals, before.application_totals, total_notes, blobs
+            view.application_totals, before.application_totals, application_notes, blobs
         ),
         "partitions": [
             [name, _append_array(frames[-1].values, blobs)]
@@ -85,6 +99,7 @@ def encode_rates_delta(
             map_name: _encode_map_delta(getattr(view, map_name), getattr(before, map_name))
             for map_name in _TOPIC_MAPS
         },
+        **_encode_bytes(view.byte_series, before.byte_series, blobs),
     }
 
 
@@ -100,6 +115,7 @@ def apply_rates_delta(state: RatesState, written: Any, blobs: Sequence[bytes]) -
             state.at, state.clock, {name: _read_array(index, blobs) for name, index in written["partitions"]}
         )
         _apply_map_deltas(state, written)
+        _apply_bytes(state, written, blobs)
     except (TypeError, ValueError, KeyError, IndexError) as error:
         raise ProtocolError(f"rates cannot be read: {error}") from error
 
@@ -117,18 +133,11 @@ def _encode_header(view: RatesSnapshot, before: RatesSnapshot) -> dict[str, Any]
         encoded["began"] = list(view.began)
     if view.stopped != before.stopped:
         encoded["stopped"] = list(view.stopped)
-    if view.total_record_sizes != before.total_record_sizes:
-        encoded["total_record_sizes"] = _encode_totals_map(view.total_record_sizes)
     if view.exact != before.exact:
         encoded["exact"] = [[broker, to_plain(rates)] for broker, rates in view.exact.items()]
     if view.unmeasured is not None:
         encoded["unmeasured"] = list(view.unmeasured)
     return encoded
-
-
-def _encode_totals_map(values: Mapping[int | ClusterKey, float]) -> Any:
-    """Encode values by broker ID or whole cluster as a list of pairs."""
-    return [[_encode_key(key), value] for key, value in values.items()]
 
 
 def _apply_header(state: RatesState, encoded: Any) -> None:
@@ -174,6 +183,60 @@ def _apply_map_deltas(state: RatesState, encoded: Any) -> None:
         setattr(state, name, values)
 
 
+# Byte rates
+
+
+def _encode_bytes(series: ByteSeries | None, before: ByteSeries | None, blobs: Blobs) -> dict[str, Any]:
+    """Encode what is new in the byte rates, or their full history if there is no earlier snapshot."""
+    if series is None or series is before:
+        return {}
+    encoded: dict[str, Any] = {
+        "estimated_topics": sorted(key for key in series.estimated if isinstance(key, str)),
+        "estimated_totals": [_encode_key(key) for key in series.estimated if not isinstance(key, str)],
+    }
+    if before is None:
+        encoded["full"] = [_encode_history(series.topics, blobs), _encode_history(series.totals, blobs)]
+    else:
+        encoded["topics"] = _encode_new_frames(series.topics, before.topics, blobs)
+        encoded["totals"] = _encode_new_frames(series.totals, before.totals, blobs)
+    return {_BYTES: encoded}
+
+
+def _encode_new_frames(current: SeriesSnapshot[Any], before: SeriesSnapshot[Any], blobs: Blobs) -> Any:
+    """Encode the frames that `before` lacks, with the displayed values and the changed slots."""
+    last = before.tiers[0][-1].clock if before.tiers[0] else -inf
+    return {
+        **_encode_slots_delta(current, before),
+        "frames": _encode_samples([frame for frame in current.tiers[0] if frame.clock > last], blobs),
+        "shown": _append_array(current.shown, blobs),
+    }
+
+
+def _apply_bytes(state: RatesState, written: Any, blobs: Sequence[bytes]) -> None:
+    """Apply the output of `_encode_bytes`, if there was any."""
+    if _BYTES not in written:
+        return
+    encoded = written[_BYTES]
+    if "full" in encoded:
+        first, second = (_decode_history(each, blobs, BYTE_TIERS) for each in encoded["full"])
+        state.byte_histories = ReplayedByteHistory(first), ReplayedByteHistory(second)
+    if state.byte_histories is None:
+        raise ProtocolError("the byte rates lack their earlier history")
+    topics, totals = state.byte_histories
+    if "full" not in encoded:
+        _apply_new_frames(topics, encoded["topics"], blobs, are_totals=False)
+        _apply_new_frames(totals, encoded["totals"], blobs, are_totals=True)
+    estimated = {*encoded["estimated_topics"], *map(_decode_totals_key, encoded["estimated_totals"])}
+    state.byte_series = ByteSeries(topics.series, totals.series, frozenset(estimated))
+
+
+def _apply_new_frames(
+    history: ReplayedByteHistory[Any], encoded: Any, blobs: Sequence[bytes], *, are_totals: bool
+) -> None:
+    slots = _apply_slots_delta(history.series.slots, encoded, are_totals=are_totals)
+    history.advance(slots, _decode_samples(encoded["frames"], blobs), _read_array(encoded["shown"], blobs))
+
+
 # Sample histories, in which each topic or broker has a slot
 
 
@@ -215,12 +278,14 @@ def _with_lower_bounds(encoded: Any, blobs: Sequence[bytes]) -> Sequence[bytes]:
     return restored
 
 
-def _decode_history(encoded: Any, blobs: Sequence[bytes]) -> SeriesSnapshot[Any]:
+def _decode_history(
+    encoded: Any, blobs: Sequence[bytes], expected: Sequence[HistoryTier] = TIERS
+) -> SeriesSnapshot[Any]:
     """Decode the output of `_encode_history`. Raises ProtocolError if it has the wrong number of tiers."""
     blobs = _with_lower_bounds(encoded, blobs)
     tiers = tuple(_decode_samples(tier, blobs) for tier in encoded["tiers"])
-    if len(tiers) != len(TIERS):
-        raise ProtocolError(f"rates have {len(tiers)} resolutions instead of {len(TIERS)}")
+    if len(tiers) != len(expected):
+        raise ProtocolError(f"rates have {len(tiers)} resolutions instead of {len(expected)}")
     slots = _decode_slots(encoded["slots"], are_totals=encoded["totals"])
     return SeriesSnapshot(slots, tiers, _read_array(encoded["shown"], blobs))
 
@@ -265,20 +330,35 @@ def _encode_history_delta(
     touched = {note.slot for note in edits if isinstance(note, SlotWipe) and note.slot < len(values)}
     touched |= _changed_slots(values, old) | _changed_slots(current.shown, before.shown)
     slots = array("i", sorted(touched))
-    has_same_slots = current.slots is before.slots
     return {
-        "slots": None
-        if has_same_slots
-        else [[_encode_key(k), s] for k, s in current.slots.items() if before.slots.get(k) != s],
-        "gone": []
-        if has_same_slots
-        else [_encode_key(key) for key in before.slots if key not in current.slots],
+        **_encode_slots_delta(current, before),
         "notes": [list(note) for note in edits],
         "size": len(values),
         "blobs": blob_appender(blobs)(little_endian(slots)),
         "values": _append_array(array("f", [values[slot] for slot in slots]), blobs),
         "shown": _append_array(array("f", [current.shown[slot] for slot in slots]), blobs),
     }
+
+
+def _encode_slots_delta(current: SeriesSnapshot[Any], before: SeriesSnapshot[Any]) -> dict[str, Any]:
+    """Encode the keys that have a new slot, and those that are gone."""
+    if current.slots is before.slots:
+        return {"slots": None, "gone": []}
+    return {
+        "slots": [
+            [_encode_key(key), slot] for key, slot in current.slots.items() if before.slots.get(key) != slot
+        ],
+        "gone": [_encode_key(key) for key in before.slots if key not in current.slots],
+    }
+
+
+def _apply_slots_delta(slots: Mapping[Any, int], encoded: Any, *, are_totals: bool) -> Mapping[Any, int]:
+    """Return the slots after the output of `_encode_slots_delta`. They stay the same object if nothing changed."""
+    if encoded["slots"] is None:
+        return slots
+    removed = set(encoded["gone"])
+    kept = {key: slot for key, slot in slots.items() if _encode_key(key) not in removed}
+    return kept | _decode_slots(encoded["slots"], are_totals=are_totals)
 
 
 def _changed_slots(current: array[float], before: array[float]) -> set[int]:
@@ -298,12 +378,8 @@ def _apply_history_delta(
     state: RatesState, history: ReplayedHistory[Any], encoded: Any, blobs: Sequence[bytes]
 ) -> None:
     """Apply the output of `_encode_history_delta` to a rate history, adding one sample."""
-    if encoded["slots"] is not None:
-        are_totals = history is not state.topics
-        removed = set(encoded["gone"])
-        slots = {key: slot for key, slot in history.slots.items() if _encode_key(key) not in removed}
-        history.set_slots({**slots, **_decode_slots(encoded["slots"], are_totals=are_totals)})
-    history.correct(SlotWipe(*note) if len(note) == 1 else SlotBackfill(*note) for note in encoded["notes"])
+    history.set_slots(_apply_slots_delta(history.slots, encoded, are_totals=history is not state.topics))
+    history.correct(_EDITS[len(note)](*note) for note in encoded["notes"])
     blobs = _with_lower_bounds(encoded, blobs)
     slots_changed = from_little_endian("i", blobs[encoded["blobs"]])
     values = _read_array(encoded["values"], blobs)

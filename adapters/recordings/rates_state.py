@@ -8,14 +8,23 @@ from dataclasses import dataclass, field
 from math import nan
 
 from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.byte_rates.snapshot import BYTE_TIERS, ByteSeries
 from ktui.adapters.rates.exact import BrokerRates
-from ktui.adapters.rates.frames import TIERS, FrameHistory, RateFrame, SlotBackfill, SlotWipe, tier_limits
+from ktui.adapters.rates.frames import (
+    TIERS,
+    FrameHistory,
+    HistoryEdit,
+    RateFrame,
+    SlotBackfill,
+    SlotCorrection,
+    tier_limits,
+)
 from ktui.adapters.rates.keys import ClusterKey, UnmeasuredPartitions
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.partition_history import MAX_FRAMES
 from ktui.adapters.rates.series import SeriesSnapshot
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.adapters.rates.store import MEMORY_BYTES
+from ktui.adapters.rates.store import BYTES_MEMORY_SHARE, MEMORY_BYTES
 
 
 @dataclass
@@ -37,11 +46,13 @@ class ReplayedHistory[K]:
         """Replace the mapping from keys to slots."""
         self.slots = slots
 
-    def correct(self, notes: Iterable[SlotBackfill | SlotWipe]) -> None:
+    def correct(self, notes: Iterable[HistoryEdit]) -> None:
         """Apply recorded edits to earlier samples, by filling in or clearing slots."""
         for note in notes:
             if isinstance(note, SlotBackfill):
                 self.frames.fill(*note)
+            elif isinstance(note, SlotCorrection):
+                self.frames.correct(*note)
             else:
                 self.frames.wipe(note.slot)
         newest = self.frames.snapshot()[0][-1:]
@@ -70,6 +81,25 @@ class ReplayedHistory[K]:
         return SeriesSnapshot(self.slots, self.frames.snapshot(), self.shown)
 
 
+class ReplayedByteHistory[K]:
+    """The replayed byte rates of topics or brokers. Their frames arrive in batches, and are never edited."""
+
+    def __init__(self, series: SeriesSnapshot[K]) -> None:
+        self.series = series
+        self._frames = FrameHistory.from_frames(series.tiers, BYTE_TIERS)
+
+    def advance(self, slots: Mapping[K, int], frames: Iterable[RateFrame], shown: array[float]) -> None:
+        """Erase the history of the keys that are gone, and append the new frames."""
+        for key, slot in self.series.slots.items() if slots is not self.series.slots else ():
+            if slots.get(key) != slot:
+                self._frames.wipe(slot)
+        for frame in frames:
+            limits = tier_limits(BYTE_TIERS, len(frame.values), int(BYTES_MEMORY_SHARE * MEMORY_BYTES))
+            for _ in self._frames.push(frame, limits):
+                pass
+        self.series = SeriesSnapshot(slots, self._frames.snapshot(), shown)
+
+
 @dataclass
 class RatesState:
     """The mutable state from which a replay builds its rates snapshots."""
@@ -93,6 +123,8 @@ class RatesState:
     application_totals: ReplayedHistory[int | ClusterKey] = field(
         default_factory=ReplayedHistory, kw_only=True
     )
+    byte_histories: tuple[ReplayedByteHistory[str], ReplayedByteHistory[int | ClusterKey]] | None = None
+    byte_series: ByteSeries | None = None
 
     @property
     def history_budget_bytes(self) -> int:
@@ -132,4 +164,5 @@ class RatesState:
             exact=self.exact,
             unmeasured=self.unmeasured,
             application_totals=self.application_totals.snapshot(),
+            byte_series=self.byte_series,
         )

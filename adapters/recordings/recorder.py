@@ -87,7 +87,7 @@ class Recorder:
         self._name = name
         self._reducer = reducer
         self._clock = _ForwardClock(clock, steady, file.earlier_ends_at or 0.0)
-        self._frames = (store.topics.frames, store.totals.slots.frames)
+        self._frames = store.histories
         for frames in self._frames:
             frames.drain_changes()
         self._pending = StepsWriter()
@@ -125,7 +125,7 @@ class Recorder:
         """Buffer the difference between a new rates snapshot and the previous one."""
         edits = [frames.drain_changes() for frames in self._frames]
         if not self._needs_chapter:
-            delta = encode_rates_delta(view, self._rates, edits[0], edits[1], self._pending.blobs)
+            delta = encode_rates_delta(view, self._rates, edits, self._pending.blobs)
             self._pending.add_rates(self._clock(), delta)
         self._rates = view
 

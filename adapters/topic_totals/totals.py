@@ -13,6 +13,8 @@ from ktui.adapters.cluster.partition_states import State, TopicSummary, summariz
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.byte_rates.snapshot import ESTIMATED_SHARE
+from ktui.adapters.rates.keys import BytesRate, RateMethod
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.topic_totals.prefixes import group_by_prefix
 from ktui.lower_bound import LowerBound
@@ -91,3 +93,18 @@ def total_rate(names: Sequence[str], rates: RatesSnapshot) -> float | None:
     rate_of = rates.with_lower_bounds.per_s
     # Most topics have never had traffic, and need no call.
     return sum_known([0.0 if name in quiet and name not in slots else rate_of(name) for name in names])
+
+
+def total_byte_rate(names: Sequence[str], rates: RatesSnapshot) -> BytesRate | None:
+    """Return the topics' bytes per second."""
+    slots = rates.topics.slots
+    quiet = rates.quiet
+    rate_of = rates.with_lower_bounds.bytes_per_s
+    parts = [rate_of(name) for name in names if name in slots or name not in quiet]
+    idle = [0.0] if len(parts) < len(names) else []
+    total = sum_known([*idle, *(part.per_s if part else None for part in parts)])
+    if total is None or (isinstance(total, LowerBound) and not total):
+        return None
+    estimated = sum(part.per_s for part in parts if part and part.method is RateMethod.RECORD_SIZE)
+    is_estimated = estimated > ESTIMATED_SHARE * total
+    return BytesRate(total, RateMethod.RECORD_SIZE if is_estimated else RateMethod.LOG_GROWTH)

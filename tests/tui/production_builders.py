@@ -56,11 +56,15 @@ def rates(*, loses_broker_2: bool = False) -> RatesSnapshot:
             for moved in without_broker_2(snapshot()).topics:
                 cluster.tracks[moved.name].update_metadata(moved)
         cluster.tick(dict(zip(names, offsets, strict=True)))
-    return replace(
-        cluster.view,
-        record_sizes=dict.fromkeys(cluster.view.topics.slots, _RECORD_BYTES),
-        total_record_sizes=dict.fromkeys(cluster.view.totals.slots, _RECORD_BYTES),
-    )
+        for broker in (1, 2, 3) if cluster.number % 30 == 1 else ():
+            cluster.read_sizes(
+                broker,
+                {
+                    name: {index: end * _RECORD_BYTES for index, end in enumerate(ends)}
+                    for name, ends in zip(names, offsets, strict=True)
+                },
+            )
+    return cluster.view
 
 
 def groups() -> GroupsSnapshot:

@@ -13,18 +13,18 @@ from ktui.widgets.text.cells import Cell, TextRun, Tone
 ESTIMATED: Final = " est."
 
 
-def bytes_cell(bytes_rate: BytesRate | None, *, marks_estimate: bool = True) -> Cell:
-    """Format a byte rate as a cell, such as `1.2M est.`.
+def is_estimated(bytes_rate: BytesRate | None) -> bool:
+    return bytes_rate is not None and bytes_rate.method is RateMethod.RECORD_SIZE
 
-    Rates from the brokers' own counters and known zeros have no `est.` suffix.
-    """
+
+def bytes_cell(bytes_rate: BytesRate | None) -> Cell:
+    """Format a byte rate as a cell, such as `1.2M` or `1.2M est.`."""
     if bytes_rate is None:
         return TextRun(UNKNOWN, Tone.MUTED)
     if not bytes_rate.per_s:
         return TextRun("0", Tone.MUTED)
     number = TextRun(rate(bytes_rate.per_s), value=bytes_rate.per_s)
-    is_marked = marks_estimate and bytes_rate.method is RateMethod.LOG_GROWTH
-    return (number, TextRun(ESTIMATED, Tone.MUTED)) if is_marked else number
+    return (number, TextRun(ESTIMATED, Tone.MUTED)) if is_estimated(bytes_rate) else number
 
 
 def format_byte_rate(rate: BytesRate | None) -> str:
@@ -32,4 +32,4 @@ def format_byte_rate(rate: BytesRate | None) -> str:
     if rate is None or not rate.per_s:
         return ""
     bound = "≥" if isinstance(rate.per_s, LowerBound) else ""
-    return bound + format_throughput(rate.per_s) + (ESTIMATED if rate.method is RateMethod.LOG_GROWTH else "")
+    return bound + format_throughput(rate.per_s) + (ESTIMATED if is_estimated(rate) else "")

@@ -60,9 +60,12 @@ def span_label(rates: RatesSnapshot, width: int, *, of_partitions: bool = False)
 def with_span(
     columns: Iterable[ColumnSpec], rates: RatesSnapshot, width: int, *, of_partitions: bool = False
 ) -> tuple[ColumnSpec, ...]:
-    """Return the columns, with the span above the sparklines of the message rate."""
+    """Return the columns, with the span above the sparklines of the message or byte rate."""
     title = span_label(rates, width, of_partitions=of_partitions).upper().rjust(width).rstrip()
-    return tuple(replace(spec, spark_title=title) if spec.key == "rate" else spec for spec in columns)
+    return tuple(
+        replace(spec, spark_title=title) if spec.key in {"rate", "bytes"} and spec.spark_width else spec
+        for spec in columns
+    )
 
 
 def draw(

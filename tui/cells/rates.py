@@ -3,22 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from itertools import dropwhile
 from typing import Final
 
-from ktui.adapters.rates.keys import ClusterKey, RateKey
+from ktui.adapters.rates.keys import BytesRate, ClusterKey, RateKey
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
+from ktui.tui.cells.byte_rates import bytes_cell, is_estimated
 from ktui.tui.cells.rate_sparklines import rate_cells, sparkline
 from ktui.tui.text.formats import rate
 from ktui.tui.text.past_traffic import backfilled_samples
 from ktui.tui.text.traffic_changes import change_mark
 from ktui.widgets.charts.sparklines import Values, peak, rate_column
-from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
 
 NUMBER_WIDTH: Final = 6
 RATE: Final = "rate"
 """The key of the message rate column."""
+BYTES: Final = "bytes"
+"""The key of the byte rate column. It has the sparklines while a table is sorted by it."""
+_BYTES_WIDTH: Final = len("BYTES/S")
 SHARED_SCALE_TOPICS: Final = 10
 """The number of busiest topics that determine the shared sparkline scale."""
 
@@ -57,18 +62,45 @@ class RateRenderer:
     """
     mark_width: int = 0
     """The room after the sparkline for the mark of a topic whose traffic changed."""
+    byte_history: RatesSnapshot | None = None
+    """The rates in bytes, if the sparklines and marks show those instead of messages."""
+
+    @property
+    def drawn(self) -> RatesSnapshot:
+        """Return the rates that the sparklines and marks show."""
+        return self.byte_history or self.rates
+
+    def drawing_bytes(self, history: RatesSnapshot, keys: Iterable[RateKey]) -> RateRenderer:
+        """Return a renderer whose sparklines show `history`. `keys` are the rows that share a scale, if any do."""
+        top = self.top and shared_scale_max(history, keys, self.spark_width)
+        return replace(self, byte_history=history, top=top)
 
     def cell(self, key: RateKey) -> Cell:
         """Render the rate and sparkline for a key as a cell that matches the width of the rate column."""
         value = (self.ordered_by or self.rates).with_lower_bounds.per_s(key)
         tone = Tone.NORMAL if value else Tone.MUTED
-        if not self.spark_width:
+        if not self.spark_width or self.byte_history:
             return TextRun(rate(value), tone, value=value)
-        drawn = sparkline(self.rates, key, self.spark_width, self.top)
-        runs = TextRun(f"{rate(value):>{NUMBER_WIDTH}} ", tone, value=value), *drawn
-        if self.mark_width and isinstance(key, str) and (change := (self.rates.changes or {}).get(key)):
-            return *runs, change_mark(change, self.rates.at, self.mark_width)
-        return runs
+        return TextRun(f"{rate(value):>{NUMBER_WIDTH}} ", tone, value=value), *self._sparkline(key)
+
+    def byte_cell(self, key: str | int) -> Cell:
+        """Render the byte rate of a topic or broker."""
+        return self.byte_cell_of(key, (self.ordered_by or self.rates).with_lower_bounds.bytes_per_s(key))
+
+    def byte_cell_of(self, key: RateKey, current: BytesRate | None) -> Cell:
+        """Render a byte rate. Beside a sparkline, `~` marks an estimate."""
+        if not (self.spark_width and self.byte_history):
+            return bytes_cell(current)
+        value = current.per_s if current else None
+        text = ("~" if is_estimated(current) else "") + rate(value)
+        tone = Tone.NORMAL if value else Tone.MUTED
+        return TextRun(f"{text:>{_BYTES_WIDTH}} ", tone, value=value), *self._sparkline(key)
+
+    def _sparkline(self, key: RateKey) -> Line:
+        drawn = sparkline(self.drawn, key, self.spark_width, self.top)
+        if self.mark_width and isinstance(key, str) and (change := (self.drawn.changes or {}).get(key)):
+            return *drawn, change_mark(change, self.rates.at, self.mark_width)
+        return drawn
 
     def blank(self) -> TextRun:
         """Return the empty cell for a row whose resource no longer exists."""
@@ -95,10 +127,18 @@ def message_rate_column(spark_width: int, rank: int = 0) -> ColumnSpec:
     return rate_column(RATE, "MSG/S", number_width=NUMBER_WIDTH, spark_width=spark_width, rank=rank)
 
 
-def bytes_column(rank: int, *, is_estimated: bool = False) -> ColumnSpec:
-    """Return the specification of the bytes-per-second column."""
-    title = "BYTES/S est." if is_estimated else "BYTES/S"
-    return ColumnSpec("bytes", title, max(11, len(title)), Align.RIGHT, rank=rank, label="bytes/s")
+def draws_bytes(sorted_by: str, rates: RatesSnapshot) -> bool:
+    """Return whether a table's sparklines show bytes. They keep showing messages while no bytes are measured."""
+    return sorted_by == BYTES and bool(rates.in_bytes.topics.slots)
+
+
+def rate_columns(spark_width: int, rank: int, *, shows_bytes: bool = False) -> tuple[ColumnSpec, ColumnSpec]:
+    """Return the columns of the message and byte rates. One has the sparklines, and the other has this `rank`."""
+    if shows_bytes and spark_width:
+        drawn = rate_column(BYTES, "BYTES/S", number_width=_BYTES_WIDTH, spark_width=spark_width)
+        return message_rate_column(0, rank), replace(drawn, label="bytes/s")
+    plain = ColumnSpec(BYTES, "BYTES/S", 12, Align.RIGHT, rank=rank, label="bytes/s")
+    return message_rate_column(spark_width), plain
 
 
 def rate_sort_key(rates: RatesSnapshot, key: str | int | ClusterKey) -> int:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
-from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.keys import CLUSTER, BytesRate
 from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from ktui.lower_bound import derived_from
 
@@ -30,9 +30,18 @@ def split_produce_rate(rates: RatesSnapshot) -> ProduceRates:
         return ProduceRates(None, internal)
     if applications is None:
         return ProduceRates(_subtract_internal(total, internal), internal)
-    # Each average restarts at its own time, so the cluster's would differ from the sum of the brokers'.
+    # In recordings of earlier releases, the cluster's own average differs from the sum of the brokers'.
     brokers = (applications.per_s(key) or 0.0 for key in applications.totals.slots if key is not CLUSTER)
     return ProduceRates(derived_from([total], sum(brokers)), internal)
+
+
+def application_byte_rate(rates: RatesSnapshot) -> BytesRate | None:
+    """Return the cluster's current byte rate, excluding internal topics."""
+    total = rates.with_lower_bounds.bytes_per_s(CLUSTER)
+    if total is None:
+        return None
+    parts = filter(None, map(rates.with_lower_bounds.bytes_per_s, KAFKA_TOPICS))
+    return total._replace(per_s=_subtract_internal(total.per_s, sum(part.per_s for part in parts)))
 
 
 def application_history(rates: RatesSnapshot, span_s: float) -> tuple[RatePoint, ...]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime, tzinfo
 from enum import StrEnum
@@ -15,10 +14,9 @@ from ktui.adapters.rates.past.model import PastTraffic, TrafficStep
 from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.frozen import frozen
-from ktui.lower_bound import LowerBound, derived_from
-from ktui.past_rate import with_origin_of
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate
+from ktui.tui.text.moving_average import AVERAGE_WINDOW_S, moving_average
 from ktui.tui.text.past_traffic import backfilled_series, split_at_live
 from ktui.tui.text.rates_help import history_limit_warning
 from ktui.tui.text.sanitise import safe
@@ -57,14 +55,12 @@ SPANS: Final = (
 TOPIC_SPANS: Final = (*SPANS, ChartSpan(604_800, "1 week", 3_600.0, 3_600))
 """The ranges of a topic's chart, whose past can reach further back than the live samples."""
 _EDGE_S: Final = 0.001
-AVERAGE_WINDOW_S: Final = 10.0
 MAX_BREAKDOWN_SERIES: Final = 5
 """The maximum number of partitions or brokers drawn next to their total."""
 MAX_NAMED_SERIES: Final = 8
 """The maximum number of explicitly named topics and partitions that are drawn."""
 MAX_TITLE_NAMES: Final = 3
-UNIT: Final = {ThroughputMeasure.MESSAGES: "msg/s", ThroughputMeasure.BYTES: "bytes/s est."}
-ESTIMATE: Final = "estimated from the current average record size"
+UNIT: Final = {ThroughputMeasure.MESSAGES: "msg/s", ThroughputMeasure.BYTES: "bytes/s"}
 
 
 @frozen
@@ -136,19 +132,10 @@ def chart_data(
     keys = [*shown, *breakdown_keys(query, rates, snapshot)]
     format_name = _short_series_name if len(subject_topics(query.subject)) == 1 else _full_series_name
     is_bytes = query.measure is ThroughputMeasure.BYTES
-    series = tuple(
-        _build_series(
-            format_name(key),
-            key,
-            query,
-            rates,
-            factor=_average_record_size(rates, key) if is_bytes else 1.0,
-        )
-        for key in keys
-    )
+    build = _byte_series if is_bytes else _message_series
+    series = tuple(build(format_name(key), key, query, rates) for key in keys)
     end = float(int(now))
-    notes = [f"{AVERAGE_WINDOW_S:.0f}s average"] if query.span is SPANS[0] else []
-    notes += [ESTIMATE] if is_bytes else []
+    notes = [f"{AVERAGE_WINDOW_S:.0f}s average"] if query.span is SPANS[0] and not is_bytes else []
     notes += [f"the {len(shown)} busiest"] if 0 < len(shown) < len(main_keys) else []
     notes += [rates.history_note] if rates.history_note else []
     notes += [warning] if (warning := history_limit_warning(rates)) else []
@@ -183,17 +170,18 @@ def _main_series_keys(subject: ChartSubject) -> tuple[RateKey, ...]:
 def breakdown_keys(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSnapshot) -> Sequence[RateKey]:
     """Return the keys of the busiest brokers of the cluster, or the busiest partitions of a single topic.
 
-    Partitions have only five minutes of history, so longer spans have no partition series.
+    Partitions have only five minutes of history, and only in messages.
     """
     subject = query.subject
     span = query.span
+    has_partitions = span is SPANS[0] and query.measure is ThroughputMeasure.MESSAGES
     if query.breakdown is not None:
-        return query.breakdown if subject is None or span is SPANS[0] else ()
+        return query.breakdown if subject is None or has_partitions else ()
     if subject is None:
         return _busiest_keys((broker.id for broker in snapshot.brokers), rates, span)
     keys = parse_chart_subject(subject)
     topic = snapshot.topics.get(keys[0]) if len(keys) == 1 and isinstance(keys[0], str) else None
-    if topic is None or topic.partition_count < 2 or span is not SPANS[0]:
+    if topic is None or topic.partition_count < 2 or not has_partitions:
         return ()
     return _busiest_keys(((topic.name, index) for index in range(topic.partition_count)), rates, span)
 
@@ -232,22 +220,24 @@ def _full_series_name(key: RateKey) -> str:
     return f"{safe(key[0])}-{key[1]}" if isinstance(key, tuple) else _short_series_name(key)
 
 
-def _average_record_size(rates: RatesSnapshot, key: RateKey) -> float | None:
-    """Return the average record size for a series, or None if unknown. A partition uses its topic's average."""
-    if isinstance(key, tuple):
-        return rates.record_bytes(key[0])
-    return rates.record_bytes(key) if isinstance(key, str) else rates.total_record_sizes.get(key)
-
-
 def max_sample_gap_s(rates: RatesSnapshot, span: ChartSpan = SPANS[0]) -> float:
     """Return the longest normal time between samples. A longer gap means that ktui was not sampling."""
     return max(span.joined_s, 3 * rates.active_period_s)
 
 
-def _build_series(
-    name: str, key: RateKey, query: ChartQuery, rates: RatesSnapshot, *, factor: float | None
-) -> ChartSeries:
-    """Build a chart series from a key's past and its smoothed live samples, multiplied by `factor`."""
+def _byte_series(name: str, key: RateKey, query: ChartQuery, rates: RatesSnapshot) -> ChartSeries:
+    """Build a chart series from the measured byte rates. They have no past, and are already averages."""
+    history = rates.in_bytes.with_lower_bounds
+    points = history.history(key, query.span.seconds)
+    if points:  # A point is the mean of the frame that it ends, and the line starts where the first one does.
+        points = (RatePoint(points[0].at - history.active_period_s, points[0].value), *points)
+    times = tuple(at for at, _ in points)
+    values = tuple(value for _, value in points)
+    return ChartSeries(name, times, values, joined_s=max_sample_gap_s(history, query.span))
+
+
+def _message_series(name: str, key: RateKey, query: ChartQuery, rates: RatesSnapshot) -> ChartSeries:
+    """Build a chart series from a key's past and its smoothed live samples."""
     span = query.span
     live = rates.with_lower_bounds.history(key, span.seconds)
     past = query.past.series.get(key) if query.past else None
@@ -255,13 +245,11 @@ def _build_series(
         past = backfilled_series(rates, key)
     steps, until = split_at_live(past, live)
     live = tuple(point for point in live if point.at > until)
-    earlier = list(_staircase(steps, until))
-    values = tuple(
-        None if value is None or factor is None else with_origin_of([value], value * factor)
-        for value in (*(point.value for point in earlier), *_moving_average(live))
-    )
+    points = (*_staircase(steps, until), *moving_average(live))
     joined_s = max_sample_gap_s(rates, span) if span.seconds else inf
-    return ChartSeries(name, tuple(point.at for point in (*earlier, *live)), values, joined_s=joined_s)
+    return ChartSeries(
+        name, tuple(at for at, _ in points), tuple(value for _, value in points), joined_s=joined_s
+    )
 
 
 def _staircase(steps: Iterable[TrafficStep], until: float) -> Iterator[RatePoint]:
@@ -269,22 +257,6 @@ def _staircase(steps: Iterable[TrafficStep], until: float) -> Iterator[RatePoint
     for step in steps:
         yield RatePoint(step.start_ms / 1000 + _EDGE_S, step.rate)
         yield RatePoint(min(until, step.end_ms / 1000), step.rate)
-
-
-def _moving_average(points: Iterable[RatePoint]) -> Iterator[float | None]:
-    """Yield the moving average of the points, because raw samples are too noisy to form a line. Gaps are preserved."""
-    window: deque[tuple[float, float]] = deque()
-    for point in points:
-        if point.value is None:
-            window.clear()
-            yield None
-            continue
-        if window and isinstance(window[-1][1], LowerBound) != isinstance(point.value, LowerBound):
-            window.clear()
-        window.append((point.at, point.value))
-        while window[0][0] <= point.at - AVERAGE_WINDOW_S:
-            window.popleft()
-        yield derived_from([point.value], sum(value for _, value in window) / len(window))
 
 
 def _empty_chart_message(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSnapshot) -> str:
@@ -295,7 +267,11 @@ def _empty_chart_message(query: ChartQuery, rates: RatesSnapshot, snapshot: Clus
     if isinstance(query.subject, int) and snapshot.broker(query.subject) is None:
         return f"Broker {query.subject} was not found in this cluster."
     if query.measure is ThroughputMeasure.BYTES and rates.at:
-        return "The average record size is unknown until the logs have grown for a while."
+        if any(isinstance(key, tuple) for key in parse_chart_subject(query.subject)):
+            return "Byte rates are kept for topics, not for single partitions."
+        if rates.byte_series is None:
+            return "This recording has no history of byte rates."
+        return "No bytes measured yet. It takes about a minute, and needs Describe on Cluster."
     return "No samples yet."
 
 

@@ -24,8 +24,8 @@ THROUGHPUT_HELP: Final = (
     "Sparklines cover up to 15 minutes, each on its own scale. The time before ktui started is by record time. "
     "Words mark a topic whose rate has nearly doubled (surged) or halved (dropped), started or stopped. "
     "▅ is the usual rate, and a short outage leaves a notch.",
-    "Byte rates marked est. are the message rate multiplied by the average record size on disk (after "
-    "compression), estimated from the growth of the leaders' logs. Other byte rates come from broker metrics.",
+    "Byte rates are the growth of the leaders' logs (after compression), read every 30s or less often, or come "
+    "from broker metrics. After a deletion or a new leader, they are estimated (est. or ~) from the last record size.",
     "Visible, marked and active topics are polled every second. Other topics are polled in rotation. "
     "Partitions keep five minutes of history while they are visible, marked or charted.",
 )

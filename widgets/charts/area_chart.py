@@ -68,7 +68,7 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     """Render an area chart as `height` lines of `width` cells, with the time axis last.
 
     The chart scrolls by whole cells, and only once a cell is full. The result is empty if there is too little
-    space. Zero is a line, an unknown value is dotted, the past is striped, and a lower bound or estimate is shaded.
+    space. Zero is a line, an unknown value is dotted, and a lower bound or estimate is shaded.
     """
     rows = height - 1
     highest, outliers = _clip_outliers(data)
@@ -139,8 +139,6 @@ def _stack(left: float | None, right: float | None, top: float, rows: int, glyph
         # "At least zero" says no more about the total than "unknown".
         filled = min(rows, max(1, round(max(heights) / DOTS_PER_CELL)))
         return (_LOWER_BOUND[glyphs] * filled if any(heights) else _UNKNOWN[glyphs]).rjust(rows)
-    if isinstance(left, PastRate) and any(heights):
-        return _cell_column(max(heights), 0, rows, glyphs).replace("#", "|")
     return _cell_column(*heights, rows, glyphs) if any(heights) else _ZERO.rjust(rows)
 
 

@@ -37,7 +37,7 @@ SETTLED_TICKS: Final = 8
 """The number of ticks without traffic after which the last frame is repeated, once all rates are zero."""
 CLEANUP_INTERVAL_S: Final = 10.0
 EARLY_SIZE_TICKS: Final = (3, 13)
-"""The ticks at which log sizes are refreshed, so that mean record sizes are known soon after startup."""
+"""The ticks at which log sizes are refreshed, so that byte rates are known soon after startup."""
 EARLY_SIZE_MAX_PARTITIONS: Final = 20_000
 _MIN_TOPICS_WITH_HISTORY: Final = 20
 _MIN_RESTING_BYTES: Final = 5_000
@@ -306,6 +306,7 @@ class RatesPoller(Poller):
             self._catch_up_trackers(began)
             tick = Tick(at, clock, began, clock - began, patience_s, brokers, self._resting)
             await run_steps(self.store.record_tick(tick, self.hot.tracks))
+        await run_steps(self.store.update_bytes(at, clock, self.hot.tracks, brokers))
         if not self._number % REST_PERIOD_S:
             self._resting_sampled_at = clock
         self._clear_obsolete_faults(snapshot)
@@ -374,9 +375,9 @@ class RatesPoller(Poller):
         return channel is None or not (channel.has_failed or broker in self._running)
 
     async def record_log_sizes(self, broker: int, sizes: Mapping[str, Mapping[int, int]], at: float) -> None:
-        """Update the record size estimates from a broker's replica sizes, read at monotonic time `at`."""
+        """Update the byte rates from a broker's replica sizes, read at monotonic time `at`."""
         tracks = list(self.hot.tracks.values())
-        await run_steps(self.store.sizes.observe(broker, sizes, at, tracks))
+        await run_steps(self.store.byte_rates.observe(broker, sizes, at, tracks))
 
 
 def _is_leader(broker: int, snapshot: ClusterSnapshot) -> bool:

@@ -65,8 +65,15 @@ class Cluster:
         )
         for _ in self.store.record_tick(tick, self.tracks):
             pass
+        for _ in self.store.update_bytes(tick.at, tick.clock, self.tracks, self.brokers):
+            pass
         self.view = self._view()
         return self.view
+
+    def read_sizes(self, broker: int, sizes: Mapping[str, Mapping[int, int]]) -> None:
+        """Report a broker's replica sizes, by topic and partition, as of the last end offsets."""
+        for _ in self.store.byte_rates.observe(broker, sizes, self.clock - 0.1, list(self.tracks.values())):
+            pass
 
     def ticks(self, name: str, *offsets: int | None) -> RatesSnapshot:
         """Feed one partition with one sample per second."""

@@ -85,7 +85,10 @@ def test_share_of_a_partition_is_its_share_of_the_records_of_five_minutes() -> N
 
 @pytest.mark.slow
 def test_daily_growth_is_extrapolated_from_five_minutes() -> None:
-    history = watch([20 * min(second, 200)] for second in range(540))
+    """Older recordings have a record size in place of byte rates."""
+    history = [
+        replace(each, byte_series=None) for each in watch([20 * min(second, 200)] for second in range(540))
+    ]
     early, half, idle = (replace(history[at], record_sizes={"t": 100.0}) for at in (20, 350, 520))
     assert [bytes_per_day(rates, "t") / 86_400 for rates in (early, half, idle)] == [2_000, 1_000, 0]
     assert bytes_per_day(history[100], "t") is None

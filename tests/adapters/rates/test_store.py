@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.rates.keys import CLUSTER, BytesRate, RateMethod
+from ktui.adapters.rates.keys import CLUSTER
 from ktui.lower_bound import LowerBound
 from tests.adapters.rates.samples import CLOCK, EPOCH, Cluster, topic
 
@@ -263,23 +263,6 @@ def test_rate_history_ends_at_the_latest_sample_at_both_fine_and_coarse_resoluti
     assert hour[1].at - hour[0].at == 10
     assert hour[-1].at == view.at
     assert [point.at for point in hour] == sorted(point.at for point in hour)
-
-
-def test_byte_rates_are_estimated_from_the_mean_record_size() -> None:
-    cluster = Cluster(topic("t", (1, 2)), topic("idle"))
-    for n in range(4):
-        cluster.tick({"t": [n * 10, n * 10], "idle": [0]})
-        for broker in (1, 2):
-            sizes = {"t": {broker - 1: 50_000 + n * 10 * 70}}
-            for _ in cluster.store.sizes.observe(broker, sizes, cluster.clock, cluster.tracks.values()):
-                pass
-    view = cluster.tick({"t": [40, 40], "idle": [0]})
-    assert view.record_bytes("t") == pytest.approx(70)
-    assert view.bytes_per_s("t") == (pytest.approx(1400), RateMethod.LOG_GROWTH)
-    assert view.bytes_per_s(1) == (pytest.approx(700), RateMethod.LOG_GROWTH)
-    assert view.bytes_per_s(CLUSTER) == (pytest.approx(1400), RateMethod.LOG_GROWTH)
-    assert view.bytes_per_s("idle") == BytesRate(0.0, RateMethod.LOG_GROWTH)
-    assert view.bytes_per_s("nobody") is None
 
 
 def test_total_rates_are_lower_bounds_while_one_partition_is_unreadable() -> None:

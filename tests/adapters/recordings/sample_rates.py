@@ -32,6 +32,8 @@ def comparable_rates(view: RatesSnapshot) -> dict[str, Any]:
         "topics": comparable_series(view.topics),
         "totals": comparable_series(view.totals),
         "applications": comparable_series(view.application_totals),
+        "bytes": (series := view.byte_series)
+        and (comparable_series(series.topics), comparable_series(series.totals), series.estimated),
         "partitions": {
             name: [(f.at, f.clock, bits(f.values)) for f in frames]
             for name, frames in view.partitions.items()

@@ -31,7 +31,7 @@ class Recorded:
         self.state = RatesState()
         self.bytes: list[int] = []
         store = cluster.store
-        self.frames = (store.topics.frames, store.totals.slots.frames)
+        self.frames = store.histories
         for frames in self.frames:
             frames.drain_changes()
 
@@ -39,7 +39,7 @@ class Recorded:
         blobs: Blobs = []
         view = self.cluster.view
         notes = [frames.drain_changes() for frames in self.frames]
-        payload = pack_payload(encode_rates_delta(view, self.written, *notes, blobs), blobs)
+        payload = pack_payload(encode_rates_delta(view, self.written, notes, blobs), blobs)
         self.written = view
         self.bytes.append(len(payload))
         apply_rates_delta(self.state, *unpack_payload(payload))
@@ -77,6 +77,9 @@ def test_replayed_rates_match_the_live_rates(seed: int) -> None:
                 offsets[name] = [offset + rng.randint(0, 9) for offset in offsets[name]]
         sampled = {name: offsets[name] for name in names if rng.random() < 0.8}
         failed = {name: [0] for name in names if rng.random() < 0.05}
+        if cluster.number % 7 == 0:
+            sizes = {name: {i: 70 * (end % 400) for i, end in enumerate(offsets[name])} for name in names}
+            cluster.read_sizes(1 + cluster.number % 3, sizes)
         cluster.tick(sampled, failed=failed)
         assert comparable_rates(recorded.take()) == comparable_rates(cluster.view)
 
@@ -88,6 +91,7 @@ def test_replayed_rates_are_the_same_when_replay_starts_in_the_middle() -> None:
     cluster.store.partitions.select_topics([("a", 2)])
     for second in range(350):
         cluster.tick({"a": [second * 3, second], "b": [0]})
+        cluster.read_sizes(1 + second % 2, {"a": {0: 300 * second, 1: 100 * second}})
         recorded.take()
     blobs: Blobs = []
     payload = pack_payload(encode_rates(cluster.view, blobs), blobs)
@@ -96,8 +100,10 @@ def test_replayed_rates_are_the_same_when_replay_starts_in_the_middle() -> None:
     recorded.state = other
     for second in range(350, 450):
         cluster.tick({"a": [second * 3, second], "b": [second]})
+        cluster.read_sizes(1 + second % 2, {"a": {0: 300 * second, 1: 100 * second}})
         assert comparable_rates(recorded.take()) == comparable_rates(cluster.view)
     assert cluster.view.history("a", 300)[-1].value == pytest.approx(4.0)
+    assert other.view().in_bytes.history("a", 3600)[5].value == pytest.approx(400)
     assert other.view().per_s(CLUSTER) == cluster.view.per_s(CLUSTER)
 
 
@@ -122,7 +128,7 @@ def test_rate_sampling_statistics_round_trip_through_a_recording() -> None:
     view = cluster.store.snapshot(5.0, CLOCK, own=OwnTraffic(1.5, 2.5), active_period_s=3.0)
     blobs: Blobs = []
     state = RatesState()
-    apply_rates_delta(state, encode_rates_delta(view, EMPTY_RATES, [], [], blobs), blobs)
+    apply_rates_delta(state, encode_rates_delta(view, EMPTY_RATES, [[], [], []], blobs), blobs)
     assert (state.view().own, state.view().active_period_s) == (OwnTraffic(1.5, 2.5), 3.0)
 
 
@@ -140,7 +146,7 @@ def test_decoding_corrupt_rates_either_succeeds_or_raises_protocol_error() -> No
         document = (
             encode_rates(cluster.view, blobs)
             if is_whole
-            else encode_rates_delta(cluster.view, before, [], [], blobs)
+            else encode_rates_delta(cluster.view, before, [[], [], []], blobs)
         )
         payload = bytearray(pack_payload(document, blobs))
         for _ in range(rng.randint(1, 4)):

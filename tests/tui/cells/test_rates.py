@@ -63,10 +63,11 @@ def test_sparklines_on_a_shared_scale_are_drawn_relative_to_the_busiest_topic() 
     assert shared_scale_max(busy(), ("invoices",), 8) is None
 
 
-def test_byte_rate_is_labelled_as_an_estimate_only_if_derived_from_log_growth() -> None:
-    estimate = BytesRate(1.2 * 1024**2, RateMethod.LOG_GROWTH)
+def test_byte_rate_is_labelled_as_an_estimate_only_if_derived_from_a_record_size() -> None:
+    estimate = BytesRate(1.2 * 1024**2, RateMethod.RECORD_SIZE)
     assert plain(bytes_cell(estimate)) == "1.3M est."
     assert plain(bytes_cell(estimate._replace(method=RateMethod.METRICS))) == "1.3M"
+    assert plain(bytes_cell(estimate._replace(method=RateMethod.LOG_GROWTH))) == "1.3M"
     assert plain(bytes_cell(None)) == "?"
     assert plain(bytes_cell(estimate._replace(per_s=0.0))) == "0"
     assert format_byte_rate(estimate) == "1.3 MB/s est."
@@ -81,7 +82,7 @@ def test_topic_and_partition_rows_show_rates() -> None:
     one = partition_row(topic("orders"), partition(0, [1]), PartitionRowContext(rates=RateRenderer(busy())))
     assert plain(one.cells[[spec.key for spec in partitions.COLUMNS].index("rate")]) == "650"
     line = summary_lines(small(), topic("orders"), RENDERER)[-1]
-    assert plain(line) == "3.9k msg/s     ▅▅▅▅ 8 s   390 kB/s est.   100 bytes per record"
+    assert plain(line) == "3.9k msg/s     ▅▅▅▅ 8 s   390 kB/s   100 bytes per record"
 
 
 def test_sorting_topics_by_rate_puts_unknown_rates_last() -> None:

@@ -14,7 +14,10 @@ from ktui.tui.text.chart_data import (
     subject_title,
     subject_topics,
 )
+from ktui.tui.views.chart.footer import step_mean
 from ktui.widgets.charts.chart_rendering import render_chart
+from tests.adapters.rates.logs import Logs
+from tests.adapters.rates.samples import EPOCH
 from tests.tui.builders import NOW, small
 from tests.tui.rate_builders import busy, rates
 
@@ -71,13 +74,22 @@ def test_a_chart_of_many_topics_shows_the_eight_busiest() -> None:
     assert data.note == "10s average; the 8 busiest"
 
 
-def test_a_byte_chart_is_labelled_as_an_estimate() -> None:
+@pytest.mark.slow
+def test_a_byte_chart_keeps_the_past_when_the_record_size_changes() -> None:
+    logs = Logs(payments=(1,))
+    logs.run(121, payments=(10, 100))
+    view = logs.run(100, payments=(10, 1_000))
+    data = chart_data(ChartQuery("payments", ThroughputMeasure.BYTES), view, small(), view.at)
+    (series,) = data.series
+    assert (series.values[0], series.newest) == (1_000, 10_000)
+    assert series.times[0] > EPOCH, "nothing is drawn for the time before the console opened"
+    assert (data.unit, data.note) == ("bytes/s", "")
+    assert step_mean(series, series.times[0] + 1, 5) == 1_000
+
+
+def test_a_byte_chart_of_an_older_recording_is_empty() -> None:
     data = chart_data(ChartQuery("payments", ThroughputMeasure.BYTES), busy(), small(), NOW)
-    assert data.series[0].values == (600_000.0, 900_000.0, None, 1_215_000.0)
-    assert data.unit == "bytes/s est."
-    assert "estimate" in data.note
-    unknown = chart_data(ChartQuery("audit.log", ThroughputMeasure.BYTES), busy(), small(), NOW)
-    assert "average record size is unknown" in unknown.empty_text
+    assert (data.series[0].values, data.empty_text) == ((), "This recording has no history of byte rates.")
 
 
 def test_chart_smooths_the_message_rate_with_a_moving_average() -> None:

@@ -81,14 +81,13 @@ async def test_backfilled_rates_are_charted_but_kept_separate_from_live_samples(
         await ui.move(rates(LIVE.samples, revision=2))
         await ui.until(lambda: "▅" * 14 in ui.line_with("Messages per second"))
         await ui.pilot.resize_terminal(80, 30)
-        await ui.until(lambda: "⡇" * 60 in ui.text)
-        assert "⡇ past" in ui.text
+        await ui.until(lambda: "⣿" * 60 in ui.text)
         assert sparkline_samples(state.rates, "orders", 8) == (*[PastRate(2.0)] * 6, 5.0, 5.0)
         assert state.rates.history("orders", 300) == LIVE.history("orders", 300)
         assert state.cluster_state.rates.past is None
         assert min(at_ms for _, _, at_ms in logs.lookups if at_ms >= 0) == NOW_MS - 900_000
         await ui.press("3", "enter")
-        await ui.until(lambda: "⡇" * 40 in ui.text.partition(" Replicas  ")[2])
+        await ui.until(lambda: "⣿" * 40 in ui.text.partition(" Replicas  ")[2])
 
 
 @pytest.mark.parametrize("is_slow", [True, False, None])

@@ -22,16 +22,17 @@ async def test_tab_sums_by_prefix_and_enter_lists_exactly_the_topics_of_a_prefix
         await ui.press("3", "tab")
         await ui.move(rates(RATES))
         assert ui.lines[2].startswith("Topics  5 in 3 prefixes")
-        assert ui.line_with("repay.").split()[-7:] == [
+        assert ui.line_with("repay.").split()[-8:] == [
             "repay.",
             "2",
             "6",
             "ok",
             "≥40",
             "▅" * 8,
+            "?",
             "≥1.0Gi",
         ]
-        assert ui.line_with(" pay.").split()[-7:] == ["pay.", "2", "6", "ok", "10", "▅" * 8, "2.0Gi"]
+        assert ui.line_with(" pay.").split()[-8:] == ["pay.", "2", "6", "ok", "10", "▅" * 8, "?", "2.0Gi"]
         await ui.press("g", "down", "enter")
         assert ui.lines[2].startswith("Topics pay.*  2 of 5  10 msg/s  2.0Gi")
         assert "loans" not in ui.text

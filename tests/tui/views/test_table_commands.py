@@ -44,7 +44,7 @@ async def test_table_export_writes_exact_values_and_null_for_unknown_values() ->
         await ui.move(busy())
         await ui.command("sort bytes")
         assert "sort: bytes/s ↓ (3 of 4 known)" in ui.lines[2]
-        assert "BYTES/S est.↓" in ui.lines[3], "the sort column displaces an optional one in a narrow window"
+        assert "BYTES/S↓" in ui.lines[3], "the sort column displaces an optional one in a narrow window"
         await ui.command("export json")
         first, *_, last = json.loads(await exported(ui, "json"))
         assert first == {

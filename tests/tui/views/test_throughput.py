@@ -58,8 +58,8 @@ async def test_wider_terminal_shows_byte_rates_and_longer_sparklines() -> None:
         line = ui.line_with("payments")
         assert "▅" * 15 in line
         assert "1.2M" in line
-        assert "est." not in line
-        assert "BYTES/S est." in ui.text
+        assert "est." not in ui.text
+        assert "BYTES/S" in ui.text
         assert ui.header.split()[-4:] == ["12.0k", "msg/s", "●", "live"]
 
 

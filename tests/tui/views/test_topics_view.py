@@ -163,7 +163,7 @@ async def test_sort_order_of_the_topic_list_can_be_changed_from_the_keyboard() -
         assert "sort:" not in ui.lines[2]
         await ui.press("s")
         assert "sort: bytes/s ↓" in ui.lines[2]
-        assert "BYTES/S est.↓" in ui.lines[3], "a hidden column appears while it is sorted"
+        assert "BYTES/S↓" in ui.lines[3], "a hidden column appears while it is sorted"
         await ui.press("s")
         assert "sort: size ↓" in ui.lines[2]
         assert names(ui) == ["payments", "orders", "audit.log", "invoices", "__consumer_offsets"]

@@ -109,4 +109,4 @@ def test_label_moves_to_the_time_axis_instead_of_covering_the_curve() -> None:
 def test_estimates_are_as_high_as_exact_values() -> None:
     values = (kind(rate) for rate in (150, 800, 2_000) for kind in (PastEstimate, PastRate))
     lines = drawn(steps(*values, each=10), width=63, height=4)
-    assert [line[8::10] for line in lines[:3]] == ["    ░⡇", "  ⢀⡀░⡇", "⢀⡀░⡇░⡇"]
+    assert [line[8::10] for line in lines[:3]] == ["    ░⣿", "  ⢀⣀░⣿", "⢀⣀░⣿░⣿"]

@@ -12,7 +12,7 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
-from ktui.adapters.rates.keys import BytesRate, MeasuredRate
+from ktui.adapters.rates.keys import BytesRate, MeasuredRate, RateMethod
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cli.cluster.partition_table import format_broker_ids, format_leader, state_rank
 from ktui.tui.cli.reports.report import Column
@@ -84,8 +84,9 @@ def _rate_columns(rates: Mapping[str, MeasuredRate]) -> list[Column[Topic]]:
         if (measured := rates.get(topic.name)) is None:
             return UNKNOWN
         amount = measured.bytes_per_s
-        method = measured.bytes_method
-        return plain(bytes_cell(None if amount is None or method is None else BytesRate(amount, method)))
+        # One measurement does not say whether a log shrank meanwhile, so it is always marked as an estimate.
+        method = RateMethod.RECORD_SIZE
+        return plain(bytes_cell(None if amount is None else BytesRate(amount, method)))
 
     return [
         Column("MSG/S", "rates.messages_per_s", messages_text, is_right=True, is_greatest_first=True),

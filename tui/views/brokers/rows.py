@@ -28,7 +28,6 @@ from ktui.adapters.cluster.stale_sizes import LOG_DIRS, brokers_with_stale_sizes
 from ktui.adapters.problems.model import Problem
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
-from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer, SparkWidths
 from ktui.tui.cells.values import size_cell, time_cell
 from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, rate, signed_percent
@@ -68,7 +67,9 @@ def _gauge(value: TextRun, share: float | None, bar_width: int, tone: Tone = Ton
     return (value, TextRun(" "), *share_bar(share, bar_width - 1, tone)) if bar_width else (value,)
 
 
-def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec, ...]:
+def columns(
+    spark_width: int, *, has_counters: bool = False, shows_bytes: bool = False
+) -> tuple[ColumnSpec, ...]:
     """Return the broker table's columns.
 
     `has_counters` adds the outgoing rate and the idle ratio, which only the brokers' own metrics provide.
@@ -94,8 +95,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
             disk_bar_width(spark_width),
         ),
         ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4, unit="bytes"),
-        rates.message_rate_column(spark_width),
-        rates.bytes_column(rank=2, is_estimated=not has_counters),
+        *rates.rate_columns(spark_width, rank=2, shows_bytes=shows_bytes),
         *(metric_columns if has_counters else ()),
         ColumnSpec("version", "VERSION", 10, min_width=7, rank=5),
     )
@@ -136,7 +136,7 @@ def total_disk_space(directories: Sequence[LogDirUsage] | None) -> BrokerDiskSpa
     return BrokerDiskSpace(sum(total for total, _ in volumes), sum(usable for _, usable in volumes))
 
 
-SORTS: Final = ("id", "leaders", "replicas", "out", "size", "disk", rates.RATE)
+SORTS: Final = ("id", "leaders", "replicas", "out", "size", "disk", rates.RATE, rates.BYTES)
 GREATEST_FIRST: Final = frozenset(SORTS[1:])
 DISK_USAGE_THRESHOLDS: Final = (0.95, 0.85)
 """The disk usage ratios at which the bar turns critical and warning, respectively."""
@@ -175,6 +175,9 @@ def sorted_ids(
     def sort_key(broker: Broker) -> tuple[float, int]:
         if column == rates.RATE:
             return rates.rate_sort_key(renderer.rates, broker.id), broker.id
+        if column == rates.BYTES:
+            current = renderer.rates.with_lower_bounds.bytes_per_s(broker.id)
+            return -current.per_s if current else 1, broker.id
         value = _sort_value(snapshot, broker, column)
         return -value if column in GREATEST_FIRST else value, broker.id
 
@@ -362,9 +365,7 @@ def _rate_cells(broker: int, renderer: RateRenderer) -> dict[str, Cell]:
     """Return a broker's message and byte rate cells, plus outgoing rate and idle ratio if broker metrics exist."""
     cells: dict[str, Cell] = {
         rates.RATE: renderer.cell(broker),
-        "bytes": bytes_cell(
-            renderer.rates.with_lower_bounds.bytes_per_s(broker), marks_estimate=bool(renderer.rates.exact)
-        ),
+        rates.BYTES: renderer.byte_cell(broker),
     }
     if not renderer.rates.exact:
         return cells

@@ -20,7 +20,7 @@ from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rate_sparklines import with_span
-from ktui.tui.cells.rates import RATE, RateRenderer
+from ktui.tui.cells.rates import RATE, RateRenderer, draws_bytes
 from ktui.tui.cells.response_times import response_cell, response_column
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
@@ -265,6 +265,10 @@ class BrokersView(DetailedTableView):
         state = self.state
         snapshot = self.state.snapshot
         renderer = state.rate_renderer(self.spark_width, lambda: [broker.id for broker in snapshot.brokers])
+        if draws_bytes(self.sort[0], self.state.rates):
+            renderer = renderer.drawing_bytes(
+                state.rates.in_bytes, [broker.id for broker in snapshot.brokers]
+            )
         order = self._stable_order(renderer)
         rows = brokers.rows(
             snapshot,
@@ -303,9 +307,9 @@ class BrokersView(DetailedTableView):
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         """Return the columns. RESPONSE takes the space that ID and STATE do not need while all brokers are up."""
         rates = self.state.rates
-        columns = list(
-            with_span(brokers.columns(spark_width, has_counters=bool(rates.exact)), rates, spark_width)
-        )
+        shows_bytes = draws_bytes(self.sort[0], self.state.rates)
+        specs = brokers.columns(spark_width, has_counters=bool(rates.exact), shows_bytes=shows_bytes)
+        columns = list(with_span(specs, rates.in_bytes if shows_bytes else rates, spark_width))
         if measured := self.cluster_state.latency.brokers:
             snapshot = self.state.snapshot
             response = response_column(_response_spark_width(spark_width))

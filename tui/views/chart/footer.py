@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator
 
 from ktui.adapters.rates.past.model import PastTraffic
@@ -23,6 +24,10 @@ def step_mean(series: ChartSeries, start: float, step_s: float) -> float | None:
         for at, value in zip(series.times, series.values, strict=True)
         if start < at <= start + step_s and value is not None
     ]
+    if not values:  # Byte rates have fewer points than steps, and each is the mean of the time before it.
+        place = bisect_left(series.times, start + step_s)
+        if 0 < place < len(series.times) and series.times[place] - series.times[place - 1] <= series.joined_s:
+            return series.values[place]
     # Where the live samples begin, they cover only a part of the step.
     values = [value for value in values if isinstance(value, PastRate)] or values
     return with_origin_of(values, sum(values) / len(values)) if values else None

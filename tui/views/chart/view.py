@@ -151,9 +151,10 @@ class ChartView(View):
             lines.append(cursor_line(data, start, self._steps.step, state.times))
         elif state.player is None:
             lines.append(legend_line(data, state.glyphs))
-        if self._past.traffic is not None:
+        has_past = self._measure is ThroughputMeasure.MESSAGES
+        if has_past and self._past.traffic is not None:
             lines += past_lines(self._past.traffic, state.key("back"))
-        elif self._past.error is not None:
+        elif has_past and self._past.error is not None:
             lines.append((TextRun(safe(f"Cannot read the past: {self._past.error}"), Tone.WARN),))
         self._footer.display = bool(lines)
         if tuple(lines) != self._footer.lines:
@@ -274,7 +275,7 @@ class ChartView(View):
         if not self._breakdown:
             raise CommandError(
                 "There is nothing to break down. The cluster has a series per broker, and a single topic has "
-                "one per partition in the 5 min range."
+                "one per partition in the 5 min range of messages."
             )
 
     def _export(self) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.adapters.rates.changes import Changes
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.frozen import frozen
@@ -37,6 +38,8 @@ class TopicLists:
     """The earlier rates of the topics that an outage has silenced."""
     largest: int
     """The number of largest topics, which stand in for empty lists."""
+    heavy: Sequence[str] = ()
+    """The topics with a large share of the bytes, which are among the busiest however few records they get."""
 
     def __len__(self) -> int:
         return len(self.names)
@@ -50,15 +53,21 @@ class TopicLists:
         """Return the changed and the busiest topics that fit. Changes get half the rows, and any that are left."""
         rows = height - 2 * frame
         if not self.changed:
-            return (), self.busiest[: max(0, height - frame)]
+            return (), self._first(self.busiest, max(0, height - frame))
         # The traffic that an outage has cut off matters more than what is left.
         if rows >= 2 and not (self.offline and rows <= len(self.changed)):
             for count in range(min(len(self.changed), (rows + 1) // 2), len(self.changed) + 1):
                 changed = self.changed[:count]
-                busiest = [name for name in self.busiest if name not in changed][: rows - count]
+                busiest = self._first([name for name in self.busiest if name not in changed], rows - count)
                 if busiest and count + len(busiest) == min(rows, len(self)):
                     return changed, busiest
         return self.changed[: max(0, height - frame)], ()
+
+    def _first(self, names: Sequence[str], count: int) -> Sequence[str]:
+        """Return the first `count` names. Heavy topics that would be cut off take up to half of the places."""
+        heavy = [name for name in self.heavy if name in names][: count // 2]
+        kept = {*heavy, *[name for name in names if name not in heavy][: count - len(heavy)]}
+        return [name for name in names if name in kept]
 
 
 def topic_lists(facts: OverviewFacts) -> TopicLists:
@@ -90,12 +99,21 @@ def topic_lists(facts: OverviewFacts) -> TopicLists:
         for busy in facts.busiest
         if busy.name not in cut_off and (busy.per_s or busy.name in lost or busy.name not in leading)
     ]
+    heavy = [name for name in rates.heaviest if name not in KAFKA_TOPICS and name not in cut_off]
+    busiest += [name for name in heavy if name not in busiest]
     changed = list(
         dict.fromkeys((*cut_off, *changed_names, *(name for name in leading if name not in busiest)))
     )
     names = tuple(sorted({*changed, *busiest}))
     return TopicLists(
-        changed, busiest, names, marked_changes(rates, topics), frozenset(offline), lost, len(facts.largest)
+        changed,
+        busiest,
+        names,
+        marked_changes(rates, topics),
+        frozenset(offline),
+        lost,
+        len(facts.largest),
+        heavy,
     )
 
 

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rate_sparklines import span_label, sparkline
 from ktui.tui.cells.rates import shared_scale_max
 from ktui.tui.text.formats import UNKNOWN, rate
@@ -58,6 +60,16 @@ def _marks(
     return marks
 
 
+def _byte_notes(lists: TopicLists, names: Sequence[str], rates: RatesSnapshot) -> Mapping[str, TextRun]:
+    """Return the byte rate of each heavy topic that its message rate would not have put near the top."""
+    leading = lists.busiest[: len(lists.heavy)]
+    return {
+        name: TextRun(f" {format_byte_rate(rates.bytes_per_s(name))}", Tone.MUTED)
+        for name in lists.heavy
+        if name in names and name not in leading
+    }
+
+
 def _panel(
     title: Line,
     facts: OverviewFacts,
@@ -79,6 +91,7 @@ def _panel(
         texts = _marks(lists, names, rates.at, spare if times else MARK_WIDTH, times)
     else:
         texts = _marks(lists, names, rates.at, SHORT_MARK_WIDTH, None)
+    texts = {**_byte_notes(lists, names, rates), **texts}
     mark_cells = max([len(mark.text) for mark in texts.values()], default=0)
     top = shared_scale_max(rates, lists.names, cells) if facts.has_common_scale else None
 

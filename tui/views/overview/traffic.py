@@ -13,13 +13,14 @@ from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.past.model import APPLICATIONS
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.lower_bound import LowerBound
-from ktui.past_rate import PastEstimate, PastRate
+from ktui.past_rate import PastEstimate
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import SparkWidths, sparkline_samples
-from ktui.tui.text.application_rate import application_history, split_produce_rate
+from ktui.tui.text.application_rate import application_byte_rate, application_history, split_produce_rate
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate, size_with_unit, spaced_rate
+from ktui.tui.text.moving_average import moving_average
 from ktui.tui.text.names import short_name
 from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
@@ -62,7 +63,9 @@ def message_rate_history(rates: RatesSnapshot, before: Points) -> Points:
     While both they and the previous points (`before`) are all zero, return those, so that nothing is redrawn.
     """
     span = chart_span_s(rates)
-    points = backfilled_history(rates, APPLICATIONS, application_history(rates, span), span)
+    points = backfilled_history(
+        rates, APPLICATIONS, tuple(moving_average(application_history(rates, span))), span
+    )
     return before if before and all(value == 0.0 for _, value in (*before, *points)) else points
 
 
@@ -97,7 +100,7 @@ def _rate_note(rates: RatesSnapshot, legend: str, width: int) -> str:
     by_applications, internal = split_produce_rate(rates)
     if isinstance(by_applications, LowerBound):
         return _unmeasured_note(rates, width)
-    notes = [format_byte_rate(rates.with_lower_bounds.bytes_per_s(CLUSTER))]
+    notes = [format_byte_rate(application_byte_rate(rates))]
     bytes_out = rates.bytes_out_per_s(CLUSTER)
     notes += [f"out {format_throughput(bytes_out)}"] if bytes_out is not None else []
     notes += [f"+{rate(internal)} internal"] if internal else []
@@ -108,13 +111,10 @@ def _rate_note(rates: RatesSnapshot, legend: str, width: int) -> str:
 
 
 def _past_legend(curve: Points) -> str:
-    """Explain the backfilled part of the chart, if it has one."""
-    kinds = {type(value) for _, value in curve if value}
+    """Explain the shaded past of the chart, if it has one."""
     return (
         "░ past, est. by record time"
-        if PastEstimate in kinds
-        else "⡇ past, by record time"
-        if PastRate in kinds
+        if any(isinstance(value, PastEstimate) for _, value in curve if value)
         else ""
     )
 

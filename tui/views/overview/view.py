@@ -58,7 +58,7 @@ class OverviewView(View):
         (
             ("Top panel", "the worst problem, its impact and the next step"),
             ("+26 internal", "messages per second on Kafka's own topics"),
-            ("⡇ past", "traffic before ktui started, from record timestamps"),
+            ("░ past", "traffic before ktui started, estimated from timestamps"),
             ("⢀⢄⢔░", "estimated or partly measured traffic; · is no data"),
             ("? ≥ ≈ est.", "unknown, at least, approximate time, estimated"),
             ("Bright blue", "the newest part of a curve"),

@@ -8,9 +8,10 @@ from typing import Final
 from ktui.adapters.cluster.partition_states import State
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.stale_sizes import has_stale_size
+from ktui.adapters.rates.keys import BytesRate
 from ktui.adapters.topic_totals.totals import STATES_WORST_FIRST, TopicGroup
 from ktui.frozen import frozen
-from ktui.tui.cells.rates import RATE, RateRenderer, message_rate_column
+from ktui.tui.cells.rates import BYTES, RATE, RateRenderer, rate_columns
 from ktui.tui.text.formats import number
 from ktui.tui.text.partition_states import summary_text
 from ktui.tui.text.sanitise import safe
@@ -25,7 +26,7 @@ HEALTH_WIDTH: Final = 20
 
 
 def columns(
-    spark_width: int, name_width: int = 40, health_width: int = HEALTH_WIDTH
+    spark_width: int, name_width: int = 40, health_width: int = HEALTH_WIDTH, *, shows_bytes: bool = False
 ) -> tuple[ColumnSpec, ...]:
     least = min(_MIN_NAME_WIDTH, name_width)
     return (
@@ -33,7 +34,7 @@ def columns(
         ColumnSpec("topics", "TOPICS", 7, Align.RIGHT),
         ColumnSpec("partitions", "PART", 7, Align.RIGHT, rank=1),
         ColumnSpec("health", " HEALTH", health_width + 1, min_width=min(13, health_width + 1)),
-        message_rate_column(spark_width),
+        *rate_columns(spark_width, rank=2, shows_bytes=shows_bytes),
         ColumnSpec("size", "SIZE", 7, Align.RIGHT, unit="bytes"),
     )
 
@@ -51,6 +52,8 @@ class PrefixFigures:
     stalls: Stalls | None
     stale_brokers: frozenset[int]
     size_unknown: str
+    byte_rate: Callable[[TopicGroup], BytesRate | None]
+    """Sums a group's byte rate, which only the visible rows need unless they are sorted by it."""
 
 
 def sort_groups(
@@ -78,6 +81,7 @@ def sort_groups(
         "partitions": lambda group: group.partitions,
         "health": severity,
         RATE: lambda group: figures.rates[group.label],
+        BYTES: lambda group: current.per_s if (current := figures.byte_rate(group)) else None,
         "size": lambda group: figures.sizes[group.label],
     }
 
@@ -125,6 +129,7 @@ class PrefixRows(NamedRows):
             # The space separates it from the previous column's number.
             "health": TextRun(f" {health.text}", health.tone),
             RATE: self._rates.cell(group.label),
+            BYTES: self._rates.byte_cell_of(group.label, self._figures.byte_rate(group)),
             "size": self._size_cell(group),
         }
         return Row(group.label, cells_in_order(COLUMNS, cells))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping, Sequence
+from functools import cache
 from typing import ClassVar, Final
 
 from textual import on
@@ -12,12 +13,25 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
-from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.topic_totals.history import GroupHistory
-from ktui.adapters.topic_totals.totals import TopicGroup, group_topics, total_rate, total_size
+from ktui.adapters.topic_totals.totals import (
+    TopicGroup,
+    group_topics,
+    total_byte_rate,
+    total_rate,
+    total_size,
+)
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rate_sparklines import with_span
-from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS, RateRenderer, SparkWidths, shared_scale_max
+from ktui.tui.cells.rates import (
+    RATE,
+    SHARED_SCALE_TOPICS,
+    RateRenderer,
+    SparkWidths,
+    draws_bytes,
+    shared_scale_max,
+)
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.lists.selection import TopicSelector
@@ -37,6 +51,7 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _TOPICS_PER_STEP: Final = 500
+_GROUPS_PER_STEP: Final = 20
 
 
 class PrefixesView(TableView):
@@ -48,6 +63,7 @@ class PrefixesView(TableView):
             ("PREFIX", "ends at . _ or -; a topic without a prefix has its own row"),
             ("HEALTH", "the worst partition state and its partition count"),
             ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
+            ("BYTES/S", "log growth; sort by it for sparklines; ~ est. is estimated"),
             ("SIZE", "total size of the leader replicas"),
             ("≥", "a lower bound, because a part of the sum is unknown"),
         ),
@@ -83,6 +99,7 @@ class PrefixesView(TableView):
         self._labels: tuple[str, ...] = ()
         self._name_width = len("PREFIX↓")
         self._history = GroupHistory((), {})
+        self._byte_history = GroupHistory((), {})
         self._order: tuple[Hashable, float, list[str]] = (None, 0.0, [])
         """The criteria and the time of the last sort, and the labels in its order."""
         self._summed = EMPTY_RATES
@@ -109,7 +126,23 @@ class PrefixesView(TableView):
         yield
         busiest = summed.busiest(SHARED_SCALE_TOPICS) if self.state.has_common_scale else ()
         renderer = RateRenderer(summed, width, shared_scale_max(summed, busiest, width))
+        if draws_bytes(self.sort[0], self.state.rates):
+            self._summed = summed = yield from self._summed_bytes(figures)
+            renderer = renderer.drawing_bytes(summed, summed.busiest(SHARED_SCALE_TOPICS))
         return rows.PrefixRows(self._sorted(figures), self._labels, figures, renderer)
+
+    def _summed_bytes(self, figures: rows.PrefixFigures) -> Steps[RatesSnapshot]:
+        """Incrementally sum the byte rates and their histories by group."""
+        history = self.state.rates.in_bytes
+        if self._byte_history.topic_slots is not history.topics.slots:
+            self._byte_history = GroupHistory(self._groups, history.topics.slots)
+        current = {}
+        for number, group in enumerate(self._groups, 1):
+            total = figures.byte_rate(group)
+            current[group.label] = total.per_s if total else None
+            if len(group.names) >= _TOPICS_PER_STEP or not number % _GROUPS_PER_STEP:
+                yield
+        return self._byte_history.snapshot(history, current)
 
     def _topic_selector(self) -> TopicSelector:
         self._topic_matcher = self._matcher()  # The selector outlives the cluster state that it was made for.
@@ -133,6 +166,7 @@ class PrefixesView(TableView):
         self._groups = yield from group_topics(topics, prefix)
         self._grouped = (prefix, topics)
         self._history = GroupHistory(self._groups, self.state.rates.topics.slots)
+        self._byte_history = GroupHistory((), {})
         if (labels := tuple(group.label for group in self._groups)) != self._labels:
             self._labels = labels
             self._name_width = max([len("PREFIX↓"), *map(len, labels)])
@@ -152,8 +186,9 @@ class PrefixesView(TableView):
                 summed = 0
                 yield
         unknown = missing_value_text(snapshot, LOG_DIRECTORIES)
+        byte_rate = cache(lambda group: total_byte_rate(group.names, rates))
         return rows.PrefixFigures(
-            group_rates, group_sizes, stalls, brokers_with_stale_sizes(snapshot), unknown
+            group_rates, group_sizes, stalls, brokers_with_stale_sizes(snapshot), unknown, byte_rate
         )
 
     def _sorted(self, figures: rows.PrefixFigures) -> list[TopicGroup]:
@@ -177,7 +212,13 @@ class PrefixesView(TableView):
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         health_width = len("HEALTH↓") if are_all_ok(self.state.snapshot) else rows.HEALTH_WIDTH
-        return with_span(rows.columns(spark_width, self._name_width, health_width), self._summed, spark_width)
+        specs = rows.columns(
+            spark_width,
+            self._name_width,
+            health_width,
+            shows_bytes=draws_bytes(self.sort[0], self.state.rates),
+        )
+        return with_span(specs, self._summed, spark_width)
 
     @property
     def has_time_dependent_rows(self) -> bool:

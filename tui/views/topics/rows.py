@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import field, replace
 from functools import lru_cache
 from typing import Final, NamedTuple, Protocol
@@ -21,7 +21,6 @@ from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.at_risk import muted
-from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.names import topic_names
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.cells.values import size_cell
@@ -30,7 +29,7 @@ from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import OrderedTopics, SortKey, health_sort_key, sort_topics
-from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
+from ktui.tui.text.formats import UNKNOWN, duration_ms, number, rate, size
 from ktui.tui.text.partition_states import summary_text, topic_state_text
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
@@ -54,6 +53,9 @@ _NO_SPARE: Final = "no spare"
 _MAX_HEALTH_WIDTH: Final = len("1 under-replicated")
 _NO_SPARE_LABELS: Final[WeakKeyDictionary[TopicChunk, bool]] = WeakKeyDictionary()
 _OK: Final = TextRun("ok", Tone.MUTED)
+_RECORD_SIZE: Final = ColumnSpec(
+    "record", "PER RECORD", 10, Align.RIGHT, rank=1, is_sortable=False, unit="bytes"
+)
 _URGENCY_STEP: Final = 1 << 60
 _OTHER_SINGLE_REPLICA_KEY: Final = problem_key(ProblemKind.ONE_COPY, ProblemSubject(place="*"))
 
@@ -112,7 +114,7 @@ DEFAULT_WIDTHS: Final = TopicColumnWidths()
 
 
 def columns(
-    spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS, *, has_counters: bool = False
+    spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS, *, shows_bytes: bool = False
 ) -> tuple[ColumnSpec, ...]:
     """Return the columns of the topic table, each no wider than its contents need."""
     is_health_wide = held.health > len(_NO_SPARE)
@@ -124,8 +126,8 @@ def columns(
         ColumnSpec("rf", "RF", 3, Align.RIGHT, yields_to_names=is_health_wide),
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=4, label="min isr"),
         ColumnSpec("health", " HEALTH", held.health + 1, leaves=saved),
-        rates.message_rate_column(spark_width),
-        rates.bytes_column(rank=3, is_estimated=not has_counters),
+        *rates.rate_columns(spark_width, rank=3, shows_bytes=shows_bytes),
+        *((_RECORD_SIZE,) if shows_bytes else ()),
         ColumnSpec("size", "SIZE", held.size, Align.RIGHT, unit="bytes", yields_to_names=True),
         ColumnSpec("day", "GROWTH/DAY", 10, Align.RIGHT, rank=6, leaves=14, unit="bytes"),
         ColumnSpec("kept", "RETENTION", 11, min_width=9, rank=2, unit="ms"),
@@ -135,6 +137,7 @@ def columns(
 
 
 COLUMNS: Final = columns(rates.IN_TABLES.narrow)
+_BYTE_COLUMNS: Final = columns(rates.IN_TABLES.narrow, shows_bytes=True)
 
 
 def title(shown: int, total: int | None) -> Line:
@@ -177,6 +180,11 @@ class TopicRowContext:
             stalls=Stalls.from_snapshot(snapshot),
             stale_brokers=brokers_with_stale_sizes(snapshot),
         )
+
+    @property
+    def columns(self) -> tuple[ColumnSpec, ...]:
+        """Return the columns that a row has cells for."""
+        return _BYTE_COLUMNS if self.rates.byte_history else COLUMNS
 
     def has_single_replica_warning(self, name: str) -> bool:
         """Return whether the problem list warns that the topic cannot lose a broker.
@@ -251,7 +259,7 @@ class TopicRows(NamedRows, ReusableRows):
     def row(self, index: int) -> Row:
         topic = self.index.at(index)
         if topic is None:
-            return deleted_topic_row(self.index.name_at(index))
+            return deleted_topic_row(self.index.name_at(index), self.context.columns)
         return topic_row(topic, self.context)
 
     def item_at(self, index: int) -> Hashable:
@@ -270,7 +278,6 @@ def topic_row(topic: Topic, context: TopicRowContext) -> Row:
     """Build the table row for one topic."""
     shown_rates = context.rates.ordered_by or context.rates.rates
     bytes_on_disk = context.sizes.get(topic.name)
-    bytes_in = shown_rates.with_lower_bounds.bytes_per_s(topic.name)
     partitions, replication_factor, min_isr, retention_cell = _fixed_cells(topic)
     health = topic_state_text(topic, context.stalls)
     if context.mutes_risks and health.tone is Tone.WARN and not topic.is_deleting:
@@ -291,8 +298,7 @@ def topic_row(topic: Topic, context: TopicRowContext) -> Row:
         "min": min_isr,
         # The space separates it from the previous column's number.
         "health": TextRun(f" {health.text}", health.tone),
-        rates.RATE: _rate_cell(topic, context),
-        "bytes": bytes_cell(bytes_in, marks_estimate=bool(context.rates.rates.exact)),
+        **_rate_cells(topic, context),
         "size": TextRun(context.size_unknown, value=None)
         if bytes_on_disk is None
         else marked_if_stale(size_cell(bytes_on_disk), has_stale_size(topic, context.stale_brokers)),
@@ -303,24 +309,43 @@ def topic_row(topic: Topic, context: TopicRowContext) -> Row:
         ),
         "readers": context.readers.cell(topic),
     }
-    return Row(topic.name, cells_in_order(COLUMNS, cells), marked=topic.name in context.marks)
+    return Row(topic.name, cells_in_order(context.columns, cells), marked=topic.name in context.marks)
 
 
-def _rate_cell(topic: Topic, context: TopicRowContext) -> Cell:
+def _rate_cells(topic: Topic, context: TopicRowContext) -> dict[str, Cell]:
+    """Return the message and byte rates. A sparkline of bytes comes with the size per record."""
+    renderer = context.rates
+    name = topic.name
+    if not renderer.byte_history:
+        return {
+            rates.RATE: _sparkline_cell(topic, context, RateRenderer.cell),
+            rates.BYTES: renderer.byte_cell(name),
+        }
+    each = (renderer.ordered_by or renderer.rates).record_bytes(name)
+    return {
+        rates.RATE: renderer.cell(name),
+        rates.BYTES: _sparkline_cell(topic, context, RateRenderer.byte_cell),
+        "record": TextRun("" if each is None else rate(round(each)), Tone.MUTED, value=each and round(each)),
+    }
+
+
+def _sparkline_cell(
+    topic: Topic, context: TopicRowContext, render: Callable[[RateRenderer, str], Cell]
+) -> Cell:
     """Return the rate and the sparkline. Beside a mark, the sparkline covers the same time in fewer cells.
 
     If too few would remain to show the change, the table moves the mark beside the name where it can.
     """
     renderer = context.rates
-    change = (renderer.rates.changes or {}).get(topic.name) if context.shows_changes else None
+    change = (renderer.drawn.changes or {}).get(topic.name) if context.shows_changes else None
     if change is None or topic.belongs_to_kafka:
-        return renderer.cell(topic.name)
+        return render(renderer, topic.name)
     mark_width = mark_width_within(renderer.spark_width)
     shrunk = replace(renderer, spark_width=renderer.spark_width - mark_width, mark_width=mark_width)
     if renderer.spark_width - SHORT_MARK_WIDTH >= rates.IN_TABLES.narrow:
-        return shrunk.cell(topic.name)
+        return render(shrunk, topic.name)
     marks = (change_mark(change, renderer.rates.at, SHORT_MARK_WIDTH), ageless_mark(change))
-    return NotedCell.of(as_line(shrunk.cell(topic.name)), as_line(renderer.cell(topic.name)), marks)
+    return NotedCell.of(as_line(render(shrunk, topic.name)), as_line(render(renderer, topic.name)), marks)
 
 
 def _daily_growth_cell(per_day: float | None) -> TextRun:
@@ -368,10 +393,10 @@ def retention_label(topic: Topic) -> str:
     return retention(topic) + (" compact" if is_both else "")
 
 
-def deleted_topic_row(name: str) -> Row:
+def deleted_topic_row(name: str, specs: Sequence[ColumnSpec] = ()) -> Row:
     """Build the placeholder row for a topic that has been deleted."""
     cells = {"name": TextRun(safe(name), Tone.MUTED), "health": TextRun(" deleted", Tone.MUTED)}
-    return Row(name, cells_in_order(COLUMNS, cells, default=TextRun("", Tone.MUTED)), Tone.MUTED)
+    return Row(name, cells_in_order(specs or COLUMNS, cells, default=TextRun("", Tone.MUTED)), Tone.MUTED)
 
 
 def _name_suffixes(topic: Topic, context: TopicRowContext) -> Iterable[TextRun]:
@@ -414,7 +439,7 @@ def sort_key(
         "min": lambda topic: topic.settings.min_isr,
         "health": health_sort_key,
         "size": lambda topic: -sizes[topic.name] if topic.name in sizes else None,
-        "bytes": by_bytes,
+        rates.BYTES: by_bytes,
         "day": by_growth,
         "kept": _longest_retention_key,
         LAST_WRITE_COLUMN: lambda topic: written.newest_first_rank(

@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
-from ktui.tui.cells.rates import IN_TABLES, NUMBER_WIDTH, RATE, SparkWidths
+from ktui.tui.cells.rates import IN_TABLES, RATE, SparkWidths
 from ktui.tui.views.topics.rows import TopicColumnWidths, columns
 from ktui.widgets.tables.columns import GAP, lay_out_with
 from ktui.widgets.tables.name_layout import LONG_NAME, READABLE_WIDTH
@@ -27,18 +27,21 @@ _SCROLLBAR: Final = 1
 
 @lru_cache(maxsize=4)
 def fitting_spark_width(
-    width: int, held: TopicColumnWidths, sorted_by: str, *, has_counters: bool = False
+    width: int, held: TopicColumnWidths, sorted_by: str, *, shows_bytes: bool = False
 ) -> int:
     """Return the width of the sparklines, which grow only once all names are whole, and never displace a column."""
-    number = NUMBER_WIDTH + 1
+    # The column of the byte sparklines takes the place of the message rate.
+    least = _least_spark_width(width, held, RATE if shows_bytes else sorted_by)
+    specs = columns(least, held, shows_bytes=shows_bytes)
+    number = next(spec.width - least for spec in specs if spec.spark_width)
     flexible = [
         replace(spec, width=number + _PREFERRED, min_width=spec.width, max_width=number + _WIDEST, grow=True)
-        if spec.key == RATE
+        if spec.spark_width
         else spec
-        for spec in columns(_least_spark_width(width, held, sorted_by), held, has_counters=has_counters)
+        for spec in specs
     ]
     placed = lay_out_with(flexible, width - GUTTER - _SCROLLBAR, sorted_by)
-    return next(column.width for column in placed if column.spec.key == RATE) - number
+    return next(column.width for column in placed if column.spec.spark_width) - number
 
 
 def keeping_optional_columns(
@@ -47,7 +50,7 @@ def keeping_optional_columns(
     """Return the columns, of which none is dropped for the spare width that the sparklines have taken."""
     return tuple(
         replace(spec, leaves=_least_spark_width(width, held, sorted_by) - spec.spark_width)
-        if spec.key == RATE
+        if spec.spark_width
         else spec
         for spec in specs
     )

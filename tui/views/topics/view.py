@@ -22,7 +22,7 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.at_risk import is_outage
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rate_sparklines import past_start, span_s, with_span
-from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS
+from ktui.tui.cells.rates import BYTES, RATE, SHARED_SCALE_TOPICS, draws_bytes
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import CachedOrder
 from ktui.tui.lists.matching import Matcher
@@ -44,6 +44,7 @@ from ktui.tui.views.messages import Navigate, SwitchList
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.tabbed_view import TAB_STEPS
 from ktui.tui.views.topics import by_prefix, rows
+from ktui.tui.views.topics.byte_changes import ByteChanges
 from ktui.tui.views.topics.config_filter import ConfigFilterReader
 from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
@@ -54,7 +55,7 @@ from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
-_RATE_COLUMNS: Final = (RATE, "bytes", "day")
+_RATE_COLUMNS: Final = (RATE, BYTES, "day")
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
 ACTIVITY_FILTERS: Final = {
@@ -78,7 +79,7 @@ class TopicsView(DetailedTableView):
             ("RF", "replication factor; ▲ the topic cannot lose a broker"),
             ("GROUPS", "consumer groups, worst first (not standalone consumers)"),
             ("RETENTION", "retention time; compact keeps each key's latest record"),
-            ("BYTES/S", "est. means estimated from the growth of the leaders' logs"),
+            ("BYTES/S", "log growth; sort by it for sparklines; ~ est. is estimated"),
             ("SIZE", "total size of the leader replicas"),
             ("GROWTH/DAY", "bytes written per day, from the last five minutes"),
             ("LAST WRITE", "latest record timestamp (Kafka 3.0 and later)"),
@@ -135,6 +136,7 @@ class TopicsView(DetailedTableView):
         self._topic_matcher = self._matcher()
         self._order: CachedOrder[OrderedTopics] = CachedOrder(state.monotonic)
         self._rate_ranks = RateRanks()
+        self._byte_changes = ByteChanges()
         self._ordered_by = (state.rates, state.snapshot.sizes.by_topic)
         """The rates and sizes at the time of the last sort."""
 
@@ -164,6 +166,9 @@ class TopicsView(DetailedTableView):
         rates = self.state.rate_renderer(self.spark_width, self._shared_scale_topics)
         context = rows.TopicRowContext.from_snapshot(snapshot, self.state.problems)
         column = None if self._activity_filter else self.sort[0]
+        if self._shows_bytes:
+            history = yield from self._byte_changes.in_bytes(self.state.rates)
+            rates = rates.drawing_bytes(history, self._shared_scale_topics())
         if column in _RATE_COLUMNS and self._has_user_sort:
             rates = replace(rates, ordered_by=self._ordered_by[0])
         elif column == "size":
@@ -177,6 +182,11 @@ class TopicsView(DetailedTableView):
             shows_changes=True,
         )
         return rows.TopicRows(index, context)
+
+    @property
+    def _shows_bytes(self) -> bool:
+        """Return whether the sparklines and their marks show bytes."""
+        return draws_bytes(self.sort[0], self.state.rates)
 
     def _filtered_totals(self) -> Steps[Line]:
         """Incrementally sum the listed topics for the title, if the user has narrowed the list."""
@@ -233,6 +243,8 @@ class TopicsView(DetailedTableView):
         has_scrolled = (
             bool(rates.topics.slots or rates.shows_past) and rates.at // cell_s != before.at // cell_s
         )
+        if self._shows_bytes and rates.topics.slots and rates.byte_series is not before.byte_series:
+            return False
         return not has_scrolled and rates.is_like_within(before, 1)
 
     def _update_preview_topic(self) -> bool:
@@ -360,7 +372,7 @@ class TopicsView(DetailedTableView):
         """Return a value that changes when the topics must be sorted again at once."""
         # Values that have just become known take their place at once, instead of waiting for the next re-sort.
         known = {
-            "bytes": rates.record_sizes,
+            BYTES: rates.record_sizes,
             "day": rates.record_sizes,
             rows.LAST_WRITE_COLUMN: self._last_writes.last_writes.at_ms,
         }
@@ -461,15 +473,16 @@ class TopicsView(DetailedTableView):
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
-        specs = rows.columns(spark_width, held, has_counters=bool(self.state.rates.exact))
+        specs = rows.columns(spark_width, held, shows_bytes=self._shows_bytes)
+        drawn = self.state.rates.in_bytes if self._shows_bytes else self.state.rates
+        sorted_by = RATE if self._shows_bytes else self.sort[0]
         return keeping_optional_columns(
-            with_span(specs, self.state.rates, spark_width), self.available_width, held, self.sort[0]
+            with_span(specs, drawn, spark_width), self.available_width, held, sorted_by
         )
 
     def _spark_width_at(self, width: int) -> int:
         held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
-        has_counters = bool(self.state.rates.exact)
-        return fitting_spark_width(width, held, self.sort[0], has_counters=has_counters)
+        return fitting_spark_width(width, held, self.sort[0], shows_bytes=self._shows_bytes)
 
     def _matcher(self) -> Matcher:
         matcher = super()._matcher()

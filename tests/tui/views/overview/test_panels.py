@@ -378,11 +378,16 @@ def test_largest_topics_are_ranked_by_size_and_exclude_empty_topics() -> None:
     assert run_steps_sync(find_largest_topics(DiskSizes(1, {"empty": 0}))) == ()
 
 
+def test_overview_chart_averages_the_jitter_of_single_samples() -> None:
+    curve = message_rate_history(rates({CLUSTER: (300.0, 940.0) * 30}), ())
+    assert {value for _, value in curve[9:]} == {620.0}
+
+
 def test_overview_shows_the_message_rate_and_the_busiest_topics() -> None:
     made = facts_with_traffic(small())
     chart = chart_panel(made, 70, 6)
     assert plain(chart.title) == "Messages per second  12.0k"
-    assert plain(chart.notes) == "1.7 MB/s est."
+    assert plain(chart.notes) == "1.7 MB/s"
     assert len(chart.rows) == 6
     assert [line.split()[0] for line in lines(busiest_topics_panel(made, 70, 6))] == ["payments", "orders"]
     assert lines(chart_panel(facts(small()), 70, 6)) == ["no data yet"]
