@@ -35,6 +35,7 @@ _ROUND_DOUBLE_LENGTH: Final = 12
 """The length up to which a double is too round to be a Long by chance."""
 _FIRST_RECORDS: Final = 256
 _HASH_SIZES: Final = frozenset((16, 20, 28, 32, 48, 64))
+_KEY_SIZES: Final = _HASH_SIZES.union(_FORMS)
 _MIN_HASHES: Final = 4
 _MAX_USUAL_ID: Final = 1 << 18
 """A registry counts from 1, or from 100,001. Only one hash in four million starts with such an ID."""
@@ -159,6 +160,17 @@ class FormatSampler:
             self._add(RecordPart.KEY, (_without_window(record.key) for record in spread))
         if is_starting or self._is_unfamiliar(RecordPart.VALUE, records[0].value):
             self._add(RecordPart.VALUE, (record.value for record in spread))
+
+    def observe_batches(self, records: Sequence[_Contents], sizes: Iterable[int]) -> None:
+        """Sample consecutive batches that have these numbers of records, once the first few have been sampled."""
+        start = 0
+        for size in filter(None, sizes):
+            key = records[start].key or b"-"
+            value = records[start].value or b"-"
+            # Most data is certain to be familiar, and this test is much faster than `_is_unfamiliar`.
+            if len(key) in _KEY_SIZES or 0 in key or len(value) in _FORMS or not value[0]:
+                self.observe(records[start : start + size])
+            start += size
 
     def _is_unfamiliar(self, part: RecordPart, data: bytes | None) -> bool:
         sample = self.samples.get((self._topic, part), NO_SAMPLE)

@@ -270,7 +270,9 @@ def _scan_batches(
     # A byte search learns from each batch that is tested, and the size of a compressed legacy message is unknown.
     is_alone = bool(record_filter.needle_sets) or (batch.magic < 2 and batch.codec > 0)
     for chunk in iter_record_chunks(job.data, batch, body, following):
-        if job.sampler is not None:
+        if job.sampler is not None and following:
+            job.sampler.observe_batches(chunk, [each.records for each in (batch, *following)])
+        elif job.sampler is not None:
             job.sampler.observe(chunk)
         parsed.raws += chunk if is_whole else [raw for raw in chunk if _is_in_offset_range(job, raw)]
         if is_alone or len(parsed.raws) >= _STEP_RECORDS:
