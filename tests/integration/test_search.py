@@ -159,7 +159,8 @@ def test_console_edits_and_resends_a_record_found_by_a_multi_topic_search(
         terminal.wait_for("~ amount: 194 → 1940", SERVER_PATIENCE_S)
         terminal.press("ctrl+s")
         terminal.wait_for(f"Written to {first}", SERVER_PATIENCE_S)
-        terminal.wait_for('"amount":1940', SERVER_PATIENCE_S)
+        terminal.wait_for("changed since this key's previous record", SERVER_PATIENCE_S)
+        terminal.wait_for("amount 194 → 1940", SERVER_PATIENCE_S)
     old, new = (one for one in read_topic(cluster.bootstrap_servers, first) if one.key == b"c42")
     assert (new.partition, new.headers, new.value) == (
         old.partition,

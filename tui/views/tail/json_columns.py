@@ -137,20 +137,25 @@ class JsonColumns:
 
     def cells(self, row: Row) -> Line:
         """Format a row with each field in its column, followed by the remaining fields if they fit."""
-        runs = [
-            TextRun((" " * GAP).join(fit(each.text(row), each.width, each.align) for each in self.columns))
-        ]
-        if self.is_chosen or row.content is None or self.room - self.field_width < MIN_REST_WIDTH:
-            return tuple(runs)
+        texts = [column.text(row) for column in self.columns]
+        aligned = (fit(text, each.width, each.align) for text, each in zip(texts, self.columns, strict=True))
+        cells = TextRun((" " * GAP).join(aligned))
+        if self.is_chosen or row.content is None:
+            return (cells,)
+        if not any(texts):  # A record of another type would otherwise be blank.
+            return (TextRun(safe(format_json_value(self._rest(row) or row.content))),)
+        rest = self._rest(row) if self.room - self.field_width >= MIN_REST_WIDTH else None
+        return (cells, TextRun(" " * GAP + safe(format_json_value(rest)), Tone.MUTED)) if rest else (cells,)
+
+    def _rest(self, row: Row) -> Mapping[str, object]:
+        """Return the row's fields that have no column and tell something."""
         hidden = {column.key for column in self.columns} | set(filter(row.repeats_key, self.repeats_key))
         hidden.update(
             path
             for path, usual in self.constants.items()
             if path in row.values and format_json_value(row.values[path]) == usual
         )
-        if rest := _rest(row.content, hidden, self.minor):
-            runs.append(TextRun(" " * GAP * bool(self.columns) + safe(format_json_value(rest)), Tone.MUTED))
-        return tuple(runs)
+        return _without(row.content or {}, hidden, self.minor)
 
     @property
     def field_width(self) -> int:
@@ -214,7 +219,7 @@ def leaf_fields(content: Mapping[str, object], parent: Path = ()) -> Iterator[tu
             yield path, value
 
 
-def _rest(
+def _without(
     content: Mapping[str, object], hidden: set[ColumnKey], minor: frozenset[Path], parent: Path = ()
 ) -> dict[str, object]:
     """Return a JSON object with the `minor` paths last, and without the `hidden` ones or emptied objects."""
@@ -224,7 +229,7 @@ def _rest(
         if path in hidden:
             continue
         if isinstance(value, dict) and len(path) < _MAX_DEPTH:
-            value = _rest(value, hidden, minor, path)
+            value = _without(value, hidden, minor, path)
             if not value:
                 continue
         remaining[name] = value

@@ -117,6 +117,10 @@ def test_last_column_is_dropped_if_wider_values_leave_no_room_for_it() -> None:
     assert plain(wide.cells(PAYMENTS[3])).split() == ["3.5"]
 
 
+def test_record_without_any_of_the_columns_is_shown_as_text() -> None:
+    assert plain(choose_columns(PAYMENTS, 15).cells(row({"refund": "full"}))) == '{refund: "full"}'
+
+
 def test_later_value_without_the_shared_prefix_is_shown_whole() -> None:
     columns = choose_columns([row({"type": f"com.shop.orders.{name}"}) for name in ("Paid", "Sent")], 80)
     other = row({"type": "org.bank.Refund"})
