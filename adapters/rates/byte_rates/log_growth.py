@@ -16,7 +16,7 @@ from ktui.adapters.rates.tracker import NEVER, TopicRateTracker
 
 MIN_INTERVAL_S: Final = 5.0
 """Metadata changes trigger extra readings. One that comes sooner than this is too noisy, and is skipped."""
-_STEADY_FACTOR: Final = 1.05
+_STEADY_FACTOR: Final = 1.1
 _SUSPECT_FACTOR: Final = 1.15
 _MIN_SUSPECT_RECORDS: Final = 20
 _FULL_SEGMENT_BYTES: Final = 50_000_000
@@ -58,7 +58,7 @@ class LogGrowth:
         self._records_per_s = array("f")
         self._record_bytes = array("f")
         self._is_steady = bytearray()
-        """Whether the last two record sizes agreed."""
+        """Whether the last record size agreed with the one before it, if there was one."""
         self.grow(partitions)
 
     def grow(self, partitions: int) -> None:
@@ -133,7 +133,7 @@ class LogGrowth:
         self._is_estimated[index] = False
         if grown >= 0:
             if grown and records >= 1:
-                self._is_steady[index] = last > 0 and not are_apart(last, grown / records, _STEADY_FACTOR)
+                self._is_steady[index] = last != last or not are_apart(last, grown / records, _STEADY_FACTOR)
                 self._record_bytes[index] = grown / records
             return grown
         if -1 < records < 1:
