@@ -149,7 +149,6 @@ class LogGrowth:
         expected = records * self._record_bytes[index]
         limit = track.settings.retention_bytes
         is_full = limit is not None and 0 <= limit <= self._sizes[index] + expected
-        is_trimmed = self._has_shrunk or is_full or bool(track.settings.is_compacted)
-        is_plausible = is_trimmed or expected - grown >= _FULL_SEGMENT_BYTES
+        is_plausible = self._has_shrunk or is_full or expected - grown >= _FULL_SEGMENT_BYTES
         is_telling = bool(self._is_steady[index]) and records >= _MIN_SUSPECT_RECORDS
         return is_plausible and is_telling and 0 <= _SUSPECT_FACTOR * grown < expected

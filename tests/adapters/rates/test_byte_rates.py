@@ -55,14 +55,9 @@ def test_intervals_with_a_deleted_segment_are_estimated() -> None:
     assert set(logs.history("t")) == set(logs.history(1)) == {1_000}
 
 
-@pytest.mark.parametrize(
-    "settings", [TopicSettings(retention_bytes=10**6), TopicSettings(cleanup_policy="compact")]
-)
-def test_first_deletion_is_estimated_although_the_log_grew_if_the_configs_explain_it(
-    settings: TopicSettings,
-) -> None:
+def test_first_deletion_is_estimated_although_the_log_grew_if_it_is_at_its_size_limit() -> None:
     logs = Logs(t=(1,))
-    logs.tracks["t"].update_metadata(replace(topic("t"), settings=settings))
+    logs.tracks["t"].update_metadata(replace(topic("t"), settings=TopicSettings(retention_bytes=10**6)))
     logs.run(100, t=(10, 100))
     logs.sizes["t"][0] -= 20_000
     assert logs.run(30, t=(10, 100)).bytes_per_s("t") == (pytest.approx(1_000), RateMethod.RECORD_SIZE)
