@@ -54,7 +54,7 @@ class SimilarKeys:
 
     def find(self, key: bytes, reading: DecodedText | None) -> str | None:
         """Return the similar text in a stored key, which is displayed as `reading`, or None if it has none."""
-        if reading is not None and reading.form in NUMBER_FORMS:
+        if reading is not None and reading.form in NUMBER_FORMS and not key.startswith(self.literal):
             return None  # The Long 49 is stored as zeros and the character "1".
         values = [key.decode("utf-8", "replace"), *(layers(key_value(reading)) if reading else ())]
         texts = (value for value in values if isinstance(value, str) and value != self._text)

@@ -101,6 +101,16 @@ async def test_long_is_not_taken_for_a_padded_digit(find):
     assert not (await find("key=1", records)).view().has_undecoded
 
 
+@pytest.mark.parametrize("size", [4, 8])
+async def test_text_that_nuls_pad_to_the_size_of_a_number_is_noticed(find, size):
+    records = among(b"C1".ljust(size, b"\0"), lambda n: (b"D%d" % (n % 10)).ljust(size, b"\0"))
+    view = (await find("key=C1", records)).view()
+    assert view.has_suspect
+    (hint,) = view.hints
+    named = hint.partition(", but ")[2].split()[0]
+    assert offsets(await find(f"key={named}", records)) == [RARE]
+
+
 async def test_match_outweighs_a_similar_key(find):
     run = await find("key=C1002", [record(0, b"C1002 "), record(1, b"C1002")])
     assert (offsets(run), run.view().has_undecoded, run.view().hints) == ([1], False, ())
