@@ -430,6 +430,12 @@ class TailContext:
         if self.is_confirming or (len(self.order) and not self.matched):
             # A stale end, or a first match that waits for its turn, would make the result look empty.
             places = [replace(place, is_scanned=False) for place in places]
+        if self.spec.duration_s is not None and self.stopped is not None:
+            # The records that arrived within the time limit were requested too.
+            places = [
+                replace(place, is_scanned=False) if self.cursors[place.partition].behind else place
+                for place in places
+            ]
         return tuple(places)
 
     def _progress(self, records_per_s: float) -> TailProgress:

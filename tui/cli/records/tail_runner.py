@@ -433,7 +433,7 @@ class _RecordPrinter:
 
     async def finish(self, view: TailSnapshot) -> None:
         """Print the CSV header of an empty result."""
-        if self._header and view.stopped is StopReason.END:
+        if self._header and view.stopped in (StopReason.END, StopReason.TIME):
             await self._output.write_bytes(self._header.encode())
 
     async def print(self, records: Sequence[Record]) -> None:

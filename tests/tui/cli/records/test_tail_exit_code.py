@@ -13,6 +13,7 @@ import pytest
 
 from ktui.adapters.client import held_back
 from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.queries.field_syntax import parse_fields
 from ktui.adapters.records.query_spec import RecordQuery
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Offset
@@ -135,6 +136,30 @@ async def test_wait_on_an_offline_partition_does_not_claim_that_no_record_came(r
     log.leader = -1
     result, _, gaps = await run(replace(WAIT, max_records=most), *options)
     assert (result, gaps[0]) == (code, "unavailable")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("topic", ["orders", "ord*"])
+async def test_wait_that_falls_behind_does_not_claim_to_have_read_everything(run, log, topic):
+    def flood() -> None:
+        for _ in range(40):
+            log.append([(b"k", bytes(100_000))])
+        log.append([(b"wanted", b"v")])
+
+    asyncio.get_running_loop().call_later(1, flood)
+    wanted = parse_filter("key=wanted", 0)
+    spec = replace(WAIT, topic=topic, filter=wanted, max_records=1, bytes_per_s=100_000)
+    assert await run(spec) == (1, 0, ["unread"])
+    assert not run.summary["complete"]
+    assert not run.summary.get("no_match_in")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("run")
+async def test_wait_without_records_prints_the_csv_header(cluster, capfd):
+    fields = parse_fields("key,offset")
+    assert await tail_runner.tail_topic(cluster.target, WAIT, as_json=False, fields=fields, as_csv=True) == 0
+    assert capfd.readouterr().out == "key,offset\n"
 
 
 async def test_only_committed_records_are_read_past_an_open_transaction(run, log):
