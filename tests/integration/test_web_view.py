@@ -10,7 +10,8 @@ import socket
 import subprocess
 import threading
 from contextlib import contextmanager, suppress
-from datetime import datetime
+from datetime import UTC, datetime, timedelta
+from urllib.parse import urlsplit
 from uuid import uuid4
 from zoneinfo import ZoneInfo
 
@@ -166,6 +167,9 @@ async def test_visitor_logs_in_follows_links_and_goes_back_beside_another_server
             assert "export" not in browser.text
             sockets = browser.sockets
             await browser.evaluate("history.back()")
+            await browser.until(lambda text: "pretty/text/hex" not in text and "of-row-a" in text)
+            await browser.until(bool, "location.pathname.startsWith('/tail/') && !tab.has_dialog")
+            await browser.evaluate("history.back()")
             await browser.until(
                 lambda text: f"/{payments}" in text and "PART" in text, "location.pathname == '/topics'"
             )
@@ -294,7 +298,7 @@ async def test_page_reports_a_silent_disconnection_but_not_a_paused_screen(addre
             await browser.call("Page.navigate", url=f"http://localhost:{port}/?token={TOKEN}")
             await browser.until(lambda text: "● live" in text, "document.title.includes('OK')")
             await browser.type(":pause\r")
-            await browser.until(lambda text: "paused" in text.lower())
+            await browser.until(lambda text: "paused" in text.lower(), "document.title.endsWith('paused')")
             await browser.evaluate(
                 f"setInterval(() => window.wasLost ||= {is_lost}, 100); setTimeout(() => window.isLate = true, 12000)"
             )
@@ -306,7 +310,7 @@ async def test_page_reports_a_silent_disconnection_but_not_a_paused_screen(addre
             # The server may have given up meanwhile.
             await browser.until(
                 bool,
-                "/OK|PAUSED|has ended/i.test(document.title) && !document.querySelector('.silent').offsetParent",
+                "/paused|has ended/.test(document.title) && !document.querySelector('.silent').offsetParent",
             )
 
 
@@ -345,3 +349,69 @@ async def test_visitor_copies_and_pastes_as_in_any_page(cluster, payments, hostn
             await browser.type("y")
             await browser.until(bool, "document.body.innerText.includes('Not copied')")
             assert browser.sockets == 1
+
+
+@pytest.mark.kraft
+async def test_selection_is_copied_as_it_was_made_although_rows_have_scrolled(
+    cluster, address, payments, tmp_path
+):
+    producer = Producer({"bootstrap.servers": cluster.bootstrap_servers})
+    async with chromium(tmp_path / "profile", "localhost", LOGIN) as browser:
+        site = address.replace("127.0.0.1", "http://localhost")
+        await browser.call("Page.navigate", url=f"{site}/tail/{payments}?token={TOKEN}")
+        await browser.until(shows_only("row-a", "row-b"), IS_DRAWN)
+        await browser.mouse("of-row-a", drags=True)
+        for number in range(80):
+            producer.produce(payments, f'{{"card":"{number:08}","shop":"later-{number:02}"}}', "row-c")
+        assert producer.flush(SERVER_PATIENCE_S) == 0
+        await browser.until(lambda text: "later-79" in text and "of-row-a" not in text)
+        await browser.press("c")
+        await browser.type(":")
+        await browser.press("v")
+        await browser.until(lambda text: "\n:of-row-a " in text)
+
+
+@pytest.mark.kraft
+async def test_link_to_a_time_of_day_shows_the_same_records_in_another_zone(
+    cluster, address, payments, tmp_path
+):
+    start = datetime.now(ZoneInfo("Asia/Tokyo")).replace(microsecond=0) + timedelta(seconds=1)
+    producer = Producer({"bootstrap.servers": cluster.bootstrap_servers})
+    producer.produce(payments, "of-row-c", "row-c", timestamp=int(start.timestamp() * 1000))
+    assert producer.flush(SERVER_PATIENCE_S) == 0
+    async with chromium(tmp_path / "profile", "localhost", LOGIN) as browser:
+        await browser.call("Emulation.setTimezoneOverride", timezoneId="Asia/Tokyo")
+        site = address.replace("127.0.0.1", "http://localhost")
+        await browser.call("Page.navigate", url=f"{site}/tail/{payments}?token={TOKEN}")
+        await browser.until(
+            shows_only("row-a", "row-b", "row-c"), f"{IS_DRAWN} && Date.now() > {start.timestamp()}e3"
+        )
+        await browser.type(f":from {start:%H:%M:%S}\r")
+        await browser.until(shows_only("row-c"), "location.search.includes('start=')")
+        await browser.call("Emulation.setTimezoneOverride", timezoneId="UTC")
+        await browser.evaluate("window.isOld = true; location.reload()")
+        await browser.until(shows_only("row-c"), IS_DRAWN)
+        assert f"{start.astimezone(UTC):%H:%M:%S}" in browser.text
+
+
+@pytest.mark.kraft
+async def test_quick_presses_of_back_keep_the_history_and_the_margin_keeps_the_focus(address, tmp_path):
+    async with chromium(tmp_path / "profile", "localhost", LOGIN) as browser:
+        await browser.call(
+            "Page.navigate", url=f"{address.replace('127.0.0.1', 'http://localhost')}/?token={TOKEN}"
+        )
+        await browser.until(lambda text: "● live" in text, IS_DRAWN)
+        for kind in "mousePressed", "mouseReleased":
+            await browser.call("Input.dispatchMouseEvent", type=kind, x=1, y=1, button="left", clickCount=1)
+        paths = {"2": "/brokers", "3": "/topics", "4": "/partitions", "5": "/problems"}
+        for key, path in paths.items():
+            await browser.type(key)
+            await browser.until(bool, f"location.pathname == '{path}'")
+        await browser.evaluate(
+            "let left = 2; addEventListener('popstate', () => left-- > 0 && history.back()); history.back()"
+        )
+        await browser.until(
+            bool, "tab.followed == 3 && tab.path == '/brokers' && location.pathname == '/brokers'"
+        )
+        entries = (await browser.call("Page.getNavigationHistory"))["entries"]
+        assert [urlsplit(entry["url"]).path for entry in entries[-4:]] == list(paths.values())

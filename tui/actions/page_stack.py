@@ -67,6 +67,12 @@ class PageStack:
         if place != self.here:
             self._move_to([*self._locations, place])
 
+    def return_to(self, place: Location) -> None:
+        """Go back to the visit of a page with a new location for it. Without one, start a new history there."""
+        pages = [(each.screen, each.subject) for each in self._locations]
+        page = place.screen, place.subject
+        self._move_to([*self._locations[: pages.index(page) if page in pages else 0], place])
+
     def switch_tab(self, place: Location) -> None:
         """Replace the current location with another tab of the same page."""
         self._locations = [*self._locations[:-1], place]

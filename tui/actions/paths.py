@@ -31,19 +31,18 @@ def parse_location(path: str) -> Location | None:
     if place.subject is None:
         return place
     start = values.get("start", "")
-    return (
-        None if start and not _is_start(start) else replace(place, aspect=values.get("filter"), start=start)
-    )
+    return None if start and start_error(start) else replace(place, aspect=values.get("filter"), start=start)
 
 
-def _is_start(text: str) -> bool:
+def start_error(text: str) -> str | None:
+    """Return why a link's `start` is invalid, or None if it is valid."""
     from ktui.adapters.records.tail_start import parse_start
 
     try:
         parse_start(text, round(time.time() * 1000), UTC)
-    except ValueError:
-        return False
-    return True
+    except ValueError as error:
+        return str(error)
+    return None
 
 
 def _parse_path(path: str) -> Location | None:

@@ -25,7 +25,7 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, COMMANDS
 from ktui.tui.actions.page_stack import Location, PageStack
-from ktui.tui.actions.paths import parse_location
+from ktui.tui.actions.paths import location_path, parse_location
 from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.screens import NUMBERED
@@ -186,6 +186,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self._heartbeat = Heartbeat(self, self._throttle) if self._ticks else None
         if self._tab is not None:
             self.set_interval(BEAT_INTERVAL_S, self._tab.beat)
+            self.screen_change_signal.subscribe(self, lambda _: self.show_header(with_tabs=False))
         if linked_filter := self.page_stack.here.list_filter:
             self.pages.view.set_filter(linked_filter)
         # Start the feed after the first paint, so that a slow cluster does not delay the screen.
@@ -299,7 +300,12 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
             self._demo_hint.show(demo_hint(self.state, self.page_stack))
         if self._tab is not None:
-            self._tab.follow(context, self.pages.view.linked_location(self.page_stack.here))
+            self._tab.follow(
+                context,
+                self._linked_location,
+                is_paused=self.state.is_paused,
+                has_dialog=len(self.screen_stack) > 1,
+            )
         if with_tabs:
             offered = available_commands(self, [BY_NAME[screen.name] for screen in NUMBERED])
             self.tab_bar.update_tabs(self.state, offered, self.page_stack.places)
@@ -457,13 +463,21 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     @on(AddressChanged)
     async def _follow_address(self, event: AddressChanged) -> None:
         """Close any dialogs, and open the screen that the browser's Back or Forward leads to."""
-        if (place := parse_location(event.path)) is None:
-            return
         for dialog in reversed(self.screen_stack[1:]):
             await dialog.dismiss()
-        await self.dispatch.go(place)
-        if not SCREENS[place.screen].starts_fresh:
-            self.pages.view.set_filter(place.list_filter)
+        place = parse_location(event.path)
+        if place is not None and event.path != location_path(self._linked_location):
+            self.page_stack.return_to(place)
+            await self.dispatch.go(place)
+            if not SCREENS[place.screen].starts_fresh:
+                self.pages.view.set_filter(place.list_filter)
+        if self._tab is not None:
+            self._tab.followed += 1
+            self.show_header()
+
+    @property
+    def _linked_location(self) -> Location:
+        return self.pages.view.linked_location(self.page_stack.here)
 
     @on(ScreenTabs.Chosen)
     async def _handle_tab_chosen(self, event: ScreenTabs.Chosen) -> None:

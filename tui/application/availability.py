@@ -96,7 +96,7 @@ def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
         return "This console cannot switch clusters."
     if command.name == "export" and terminal.is_served():
         return "Export is not available in the web view."
-    if command.uses_files and terminal.is_served():
+    if (command.uses_files or command.name == "suspend") and terminal.is_served():
         return f"{command.display_name} is not available in the web view."
     return None
 

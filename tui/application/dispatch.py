@@ -35,6 +35,7 @@ from ktui.tui.resources.page_tabs import page_at
 from ktui.tui.screen_names import ScreenName
 from ktui.tui.text.formats import size_with_unit
 from ktui.tui.themes.palettes import OWN_THEMES
+from ktui.tui.tty import terminal
 from ktui.tui.tty.unexpected_errors import log_unexpected_error
 from ktui.tui.views.pages import load_view_class
 from ktui.widgets.bars.command_bar import CommandBar
@@ -405,6 +406,10 @@ class CommandDispatcher:
             await self._go_back()
         elif "unmark" in view.table_commands():
             view.run_table_command("unmark")
+        elif terminal.is_served() and (under := SCREENS[here.screen].under) not in ("", here.screen):
+            self._host.page_stack.start(Location(under))  # A link has opened this page.
+            view.close()
+            await self._show(self._host.page_stack.here)
 
     async def _go_back(self) -> None:
         self._host.pages.view.close()

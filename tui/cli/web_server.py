@@ -104,6 +104,11 @@ class ConsoleServer(Server):
 
     async def on_startup(self, app: web.Application) -> None:
         """Print the URL. textual-serve would print the console's command, which can have a password."""
+        # aiohttp listens only afterwards. A server that cannot do so must not print a URL.
+        probe = await asyncio.get_running_loop().create_server(
+            asyncio.Protocol, self.host, self.port, start_serving=False
+        )
+        probe.close()
         query = self._login.printed_query
         if self._proxy is None:
             where = f"{self._listen_url}/{query}"
@@ -188,7 +193,13 @@ class ConsoleServer(Server):
             if token := request.query.get(TOKEN_PARAMETER):  # The page has yet to log in with it.
                 target += f"{'&' if '?' in target else '?'}{urlencode({TOKEN_PARAMETER: token})}"
             raise web.HTTPFound(target)
-        _resolve_path(self._path(request))
+        if paths.parse_location(path := f"{self._path(request)}?{request.rel_url.raw_query_string}") is None:
+            if TOKEN_PARAMETER in request.query:  # An error page would leave it in the address bar.
+                rest = request.rel_url.without_query_params(TOKEN_PARAMETER).raw_query_string
+                raise web.HTTPFound(f"?{rest or 'error'}")
+            if error := paths.start_error(" ".join(request.query.getall("start", ["earliest"]))):
+                raise web.HTTPBadRequest(text=f"The link's start parameter is invalid. {error}\n")
+            _resolve_path(path)
         response = await super().handle_index(request)
         sockets = f"ws://{request.host} wss://{request.host}"
         if self._proxy is not None:

@@ -4,7 +4,7 @@ from datetime import datetime, timedelta
 
 import pytest
 
-from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.paths import location_path, parse_location, visitor_zone
 from ktui.tui.actions.screens import SCREENS
 
@@ -61,3 +61,13 @@ def test_visitor_gets_the_named_zone_or_else_its_offset(query: str, hours: int) 
 @pytest.mark.parametrize("query", ["", "zone=Asia", "offset=x", "offset=1440", f"offset={10**30}"])
 def test_invalid_zone_is_ignored(query: str) -> None:
     assert visitor_zone(f"/?{query}") is None
+
+
+def test_browser_s_back_returns_to_the_earlier_visit_of_a_page_in_the_breadcrumb():
+    stack = PageStack(Location("topics"))
+    for place in Location("topic", "orders"), Location("tail", "orders"):
+        stack.go(place)
+    stack.return_to(configs := Location("topic", "orders", "configuration"))
+    assert stack.places == (Location("topics"), configs)
+    stack.return_to(Location("groups"))
+    assert stack.places == (Location("groups"),)

@@ -68,6 +68,7 @@ def test_serve_reports_a_port_in_use_as_a_usage_error() -> None:
         done = run("serve", "-b", "b1:9092", "--port", port)
     assert done.returncode == 2
     assert f"--port {port}: address already in use" in done.stderr
+    assert "token" not in done.stdout
 
 
 @pytest.mark.slow
@@ -272,6 +273,14 @@ async def test_serve_returns_a_page_for_a_valid_screen_url_and_404_for_an_unknow
     for path in ("/nothing", "/brokers/one", "/ws/nothing", "/?screen=nothing"):
         response = await page.get(path)
         assert (response.status, "Try /topics/NAME" in await response.text()) == (404, True)
+
+
+async def test_serve_names_a_bad_start_and_removes_the_token_from_a_bad_link(page) -> None:
+    response = await page.get("/tail/orders?start=garbage&token=secret")
+    assert (response.status, "start parameter" in await response.text()) == (400, True)
+    assert response.url.path_qs == "/tail/orders?start=garbage"
+    response = await page.get("/topcs?token=secret")
+    assert (response.status, response.url.path, "secret" in str(response.url)) == (404, "/topcs", False)
 
 
 async def test_serve_opens_no_console_for_cross_origin_pages(

@@ -8,6 +8,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
 from ktui.tui.views.tail.lines import counts_line, empty_list_message, state_note
 from ktui.widgets.text.cells import plain
+from tests.tui.scripted_tail import record
 
 
 def words(counts: TailCounts) -> str:
@@ -28,3 +29,11 @@ def test_keyboard_hints_in_the_tail_status_use_custom_key_bindings() -> None:
     assert plain(state_note(view, is_following=False, newer=0, key="f5")) == "Paused (f5 to follow)"
     assert plain(counts_line(view, width=200, key="f6")[1].runs) == "f6 to search further back"
     assert "f6 to search further back" in empty_list_message(view, "f6")
+
+
+def test_search_for_a_pasted_object_says_how_to_search_values() -> None:
+    places = (PartitionPosition(0, start=0, position=10, end=10, is_read=True),)
+    spec = TailSpec("orders", filter=parse_filter(value := '{"id": 7}', 0))
+    view = TailSnapshot(spec, state=TailState.WAITING, counts=TailCounts(seen=10), places=places)
+    advice = empty_list_message(view, "b").rpartition("write ")[2].removesuffix(".")
+    assert parse_filter(advice.replace("{…}", value), 0).matches(record(0, value=value.encode()))

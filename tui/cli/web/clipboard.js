@@ -8,17 +8,23 @@ const useClipboard = (terminal) => {
   });
 
   // Plain HTTP has no clipboard API, but browsers allow this shortly after a key press.
+  let commanded = null;
   const copyByCommand = (text) => {
-    const fill = (event) => {
-      event.clipboardData.setData("text/plain", text);
-      event.preventDefault();
-      event.stopPropagation();
-    };
-    addEventListener("copy", fill, true);
+    commanded = text;
     const isCopied = document.execCommand("copy");
-    removeEventListener("copy", fill, true);
+    commanded = null;
     return isCopied;
   };
+  // Rows scroll under a selection, so its text is taken when it is made.
+  let selected = "";
+  const fillClipboard = (event) => {
+    if (commanded === null && !terminal.hasSelection()) return;
+    event.clipboardData.setData("text/plain", commanded ?? selected);
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  addEventListener("copy", fillClipboard, true);
+  terminal.onSelectionChange(() => (selected = terminal.getSelection()));
   const refusal = document.querySelector(".not-copied");
   const copy = async (text) => {
     try {
@@ -49,7 +55,10 @@ const useClipboard = (terminal) => {
   const intercept = (type, isTaken) =>
     addEventListener(type, (event) => event.isTrusted && isTaken(event) && event.stopPropagation(), true);
   intercept("mousedown", (event) => {
-    if (!screen.contains(event.target)) return false;
+    if (!screen.contains(event.target)) {
+      if (event.target.contains(screen)) event.preventDefault(); // A click in the margin would take the focus.
+      return false;
+    }
     if (event.button === 2) return terminal.hasSelection(); // Keep the selection for the context menu.
     if (event.button !== 0 || cellAt(event).column >= terminal.cols - SCROLLBAR_COLUMNS) return false;
     press = event;
@@ -67,6 +76,7 @@ const useClipboard = (terminal) => {
   });
   intercept("mouseup", (event) => {
     if (!press) return false;
+    selected = terminal.getSelection();
     if (!terminal.hasSelection()) {
       press.target.dispatchEvent(new MouseEvent("mousedown", press));
       press.target.dispatchEvent(new MouseEvent("mouseup", event));

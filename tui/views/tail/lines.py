@@ -43,7 +43,6 @@ from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
-TOO_LARGE: Final = "The value is too large to copy. Open the record and press ctrl+e to export it."
 TIME_WIDTH: Final = 12
 _GAP: Final = "  "
 _HEADINGS: Final = ("TIME", "P", "OFFSET", "KEY", "VALUE")
@@ -507,6 +506,14 @@ def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line
     return tuple(lines[:2])
 
 
+def too_large_to_copy(is_for_visitor: bool) -> str:
+    """Return the message for a value that the clipboard cannot take. A web visitor cannot export."""
+    advice = (
+        "Select a part with the mouse" if is_for_visitor else "Press ctrl+e in the open record to export it"
+    )
+    return f"The value is too large to copy. {advice}."
+
+
 def empty_list_message(view: TailSnapshot, key: str) -> str:
     """Return the text to show while the list has no records. `key` is the keyboard key that searches further back."""
     if view.state is TailState.ENDED:
@@ -525,6 +532,8 @@ def empty_list_message(view: TailSnapshot, key: str) -> str:
     no_matches = f"No matches in {counted(view.counts.seen, 'record')}"
     if view.has_suspect:
         return f"{no_matches}, but a stored key resembles the search key."
+    if view.spec.filter.text.startswith("{"):
+        return f"{no_matches}: an object is compared with the keys. To search values, write value*='{{…}}'."
     if account.of_kind(GapKind.UNDECODED):
         return f"{no_matches}, but some could not be compared with the filter."
     if isinstance(start, Earliest) or account.starts_at_beginning:

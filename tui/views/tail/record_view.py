@@ -26,6 +26,7 @@ from ktui.tui.views.keys import KeyEntry
 from ktui.tui.views.messages import Navigate, TaskFailed
 from ktui.tui.views.tabs import ScreenTabs
 from ktui.tui.views.tail.export import export_records
+from ktui.tui.views.tail.lines import too_large_to_copy
 from ktui.tui.views.tail.record_groups import group_lines, groups_at
 from ktui.tui.views.tail.record_text import (
     INITIAL_VALUE_BYTES,
@@ -336,7 +337,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         """Copy the value to the clipboard, unless it is too large."""
         text = value_to_copy(self.record, self._display_options)
         if self.record.cut or len(text) > MAX_COPY_LENGTH:
-            self._note = "Too large to copy. Press ctrl+e to export it."
+            self._note = too_large_to_copy(self._state.settings.is_for_visitor)
         else:
             self.app.copy_to_clipboard(sanitise_for_clipboard(text))
             self._note = "Value copied."

@@ -18,6 +18,7 @@ from ktui.adapters.common.data_formats import (
     RecordFormats,
 )
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.records.account import GapKind
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.parser import parse_filter
@@ -26,7 +27,7 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.search.topics import is_multi_topic
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import AUTO_PARTITIONER, TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, Start, StartOffsets, parse_start
+from ktui.adapters.records.tail_start import EARLIEST, Since, Start, StartOffsets, parse_start
 from ktui.adapters.records.visitors import key_refusal, searches_keys
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location
@@ -541,7 +542,8 @@ class TailView(View):
             self.lines.follow()
             self.away = None
             self._has_chosen_start = True
-            self._linked_start = argument
+            # A time of day would mean other records to a visitor in another zone, or tomorrow.
+            self._linked_start = iso_utc(start.at_ms) if isinstance(start, Since) else argument
             self._change_tail(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
         return self._set_rate_limit(parse_rate_limit(argument))
@@ -723,7 +725,9 @@ class TailView(View):
                 value_to_copy(record, RecordDisplayOptions(self.decoder, self.state.times))
             )
         if record is not None:
-            self.post_message(ShowNotification(tail_lines.TOO_LARGE))
+            self.post_message(
+                ShowNotification(tail_lines.too_large_to_copy(self.state.settings.is_for_visitor))
+            )
         return None
 
     @property

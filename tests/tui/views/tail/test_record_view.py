@@ -262,7 +262,7 @@ async def test_copying_a_truncated_record_value_is_refused_as_too_large(tails: T
         await ui.until(lambda: "no longer exists" in ui.text)
         await ui.press("y")
         assert not ui.app.clipboard
-        assert "Too large to copy" in ui.text
+        assert "too large to copy. Press ctrl+e" in ui.text
 
 
 @pytest.mark.slow
