@@ -114,7 +114,8 @@ class ConnectError(AdapterError):
     """Raised when a connection cannot be established. It carries the address, the failed stage and the reason."""
 
     def __init__(self, address: str, step: ConnectStep, reason: str, kind: FailureKind) -> None:
-        super().__init__(f"{address}: {step}: {reason}")
+        is_hung = step is ConnectStep.PROTOCOL and reason.startswith("no response within")
+        super().__init__(f"{address}: connected, but {reason}" if is_hung else f"{address}: {step}: {reason}")
         self.address = address
         self.step = step
         self.reason = reason

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.common.steps import Steps, step_chunks
 from ktui.adapters.groups.activity_summary import FirstCommitWait
-from ktui.adapters.groups.consumed import as_consumed, select_consumed
+from ktui.adapters.groups.consumed import as_consumed, consumed_partitions, select_consumed
 from ktui.adapters.groups.health import (
     ABANDONED_S,
     FAR_BEHIND_S,
@@ -89,6 +89,14 @@ def is_stuck(part: GroupPartition, detail: GroupDetail, watched_s: float | None 
     if part.stall and (part.topic, part.index) in detail.activity.stuck and is_overdue(part):
         return has_members(detail) or (part.stall.for_s < ABANDONED_S and not is_disposable(detail))
     return part.status in _BLOCKED and has_members(detail) and is_stalled_too_long(part, detail, watched_s)
+
+
+def partly_stuck(detail: GroupDetail) -> tuple[int, int] | None:
+    """Return the numbers of stuck and of consumed partitions, or None unless only some partitions are stuck."""
+    parts = consumed_partitions(detail)
+    stuck = sum(part.status is LagStatus.STALLED or is_stuck(part, detail) for part in parts)
+    stuck += len(stuck_before_first_commit(detail))
+    return (stuck, len(parts)) if 0 < stuck < len(parts) else None
 
 
 def stuck_before_first_commit(detail: GroupDetail) -> list[GroupPartition]:

@@ -79,6 +79,35 @@ CONTROL_PLANE_KINDS: Final = (ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.NO_
 """The kinds of problem that keep brokers from rejoining, in the order in which they must be fixed."""
 TRANSACTION_KINDS: Final = (ProblemKind.HANGING_TRANSACTION, ProblemKind.LATE_TRANSACTION)
 """The kinds of problem that concern a transaction on one partition."""
+_OUTAGE_KINDS: Final = frozenset(
+    {
+        ProblemKind.CLUSTER_UNREACHABLE,
+        ProblemKind.CLUSTER_MISMATCH,
+        ProblemKind.NO_CONTROLLER,
+        ProblemKind.BROKER_MISSING,
+        ProblemKind.BROKER_FENCED,
+        ProblemKind.BROKER_CUT_OFF,
+        ProblemKind.BROKER_ISOLATED,
+        ProblemKind.BROKER_NOT_RESPONDING,
+        ProblemKind.BROKER_FLAPPING,
+        ProblemKind.BROKER_CATCHING_UP,
+        ProblemKind.PARTITIONS_OFFLINE,
+        ProblemKind.UNDER_MIN_ISR,
+        ProblemKind.LOG_DIRECTORY_FAILED,
+        ProblemKind.ZOOKEEPER_SERVER_MISSING,
+    }
+)
+"""The kinds of problem in which a part of the cluster has failed, or has not yet recovered."""
+_OUTAGE_IF_CRITICAL_KINDS: Final = frozenset(
+    {
+        ProblemKind.DUPLICATE_ADDRESS,
+        ProblemKind.WRONG_ADDRESS,
+        ProblemKind.BROKER_DISK_REPLACED,
+        ProblemKind.UNCLEAN_ELECTION,
+        ProblemKind.INTERNAL_TOPIC_MISSING,
+        ProblemKind.DISK_FULL,
+    }
+)
 
 
 @frozen
@@ -278,6 +307,8 @@ class Problem:
     """Whether that is true of the node in `blocked_by` or, without one, of a broker in `start_first`."""
     min_isr: int | None = None
     """The min ISR, if it is the reason why a topic with several replicas cannot lose a broker."""
+    is_down: bool | None = None
+    """Whether a flapping broker is down now. Older recordings lack it."""
     key: str = field(init=False)
     """The problem's stable identifier, which stays the same if the problem resolves and recurs."""
 
@@ -288,6 +319,18 @@ class Problem:
     def counts(self) -> bool:
         """Return whether the problem is counted: it is not a note, not snoozed and not explained by another problem."""
         return self.explained_by is None and self.affects_health
+
+    @property
+    def is_cluster_failure(self) -> bool:
+        """Return whether a part of the cluster has failed, unlike a standing warning or an application's problem."""
+        is_critical = self.severity is Severity.RED
+        if self.kind in (ProblemKind.CONTROLLER_MISSING, ProblemKind.ZOOKEEPER_UNREACHABLE):
+            is_failure = is_critical or self.next is SuggestedAction.START
+        elif self.kind in _OUTAGE_IF_CRITICAL_KINDS or self.next is SuggestedAction.ADD_LISTENER:
+            is_failure = is_critical
+        else:
+            is_failure = self.kind in _OUTAGE_KINDS
+        return is_failure and self.severity is not Severity.NOTE
 
     @property
     def may_be_network(self) -> bool:

@@ -1,4 +1,4 @@
-"""Merges detected problems into one list, with their causes and start times, sorted by severity."""
+"""Merges detected problems into one list, with their causes and start times, most urgent first."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ LATEST_CHANGES: Final = "the newest changes"
 
 
 class ProblemsSnapshot:
-    """All current problems, worst first, each followed by the problems that it explains. Compared by identity."""
+    """All current problems, most urgent first, each followed by those that it explains. Compared by identity."""
 
     def __init__(self, problems: tuple[Problem, ...] = (), not_known: tuple[str, ...] = ()) -> None:
         self.problems: Final = problems
@@ -47,9 +47,19 @@ class ProblemsSnapshot:
         )
 
     @property
+    def leading(self) -> Problem | None:
+        """Return the most urgent problem that counts. A failure of the cluster leads even if it is not the worst."""
+        return next(iter(self.counted_problems), None)
+
+    @property
     def worst(self) -> Problem | None:
         """Return the most severe problem that counts, or None if there is none."""
-        return next(iter(self.counted_problems), None)
+        return min(self.counted_problems, key=lambda problem: _SEVERITY_RANK[problem.severity], default=None)
+
+    @property
+    def has_cluster_failure(self) -> bool:
+        """Return whether any problem that counts is a failure of the cluster."""
+        return any(problem.is_cluster_failure for problem in self.counted_problems)
 
     @property
     def is_healthy(self) -> bool:
@@ -101,7 +111,7 @@ class ProblemTracker:
         self._updated_at = -inf
 
     def take(self, found: Iterable[Problem], not_known: Sequence[str], now: float) -> ProblemsSnapshot:
-        """Return the detected problems with their start times and causes, sorted by severity.
+        """Return the detected problems with their start times and causes, most urgent first.
 
         The previous object is returned if nothing has changed.
         """
@@ -164,7 +174,7 @@ def _root_cause(key: str, causes: Mapping[str, str]) -> str:
 
 
 def _sort_problems(problems: Sequence[Problem]) -> tuple[Problem, ...]:
-    """Sort problems worst first, placing each one directly after the problem that explains it."""
+    """Sort problems by urgency, placing each one directly after the problem that explains it."""
     by_cause: dict[str | None, list[Problem]] = {}
     for problem in sorted(problems, key=_sort_key):
         by_cause.setdefault(problem.explained_by, []).append(problem)
@@ -180,11 +190,13 @@ def _sort_problems(problems: Sequence[Problem]) -> tuple[Problem, ...]:
 def _sort_key(problem: Problem) -> tuple[float, ...]:
     """Return a key that sorts by severity, then by the number of unavailable partitions, kind, effect and age.
 
+    Failures of the cluster precede all else, because on a shared cluster some consumer is always stuck.
     Cluster-wide outages come first, because they block the repair of everything else.
     """
     impact = problem.impact
     return (
         problem.next is not SuggestedAction.AUTHENTICATE,  # The other problems may be out of date.
+        not problem.is_cluster_failure,
         _SEVERITY_RANK[problem.severity],
         problem.kind not in _CLUSTER_WIDE_KINDS,
         -(impact.offline + impact.refuse_writes),

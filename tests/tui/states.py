@@ -254,9 +254,7 @@ def controller_moving() -> State:
 
 def no_quorum() -> State:
     """Return a cluster with only one controller left, in which broker 2 had died earlier."""
-    busy = ReadFailure(
-        "reassignments", "cluster", "10.0.0.11:9092: still busy with an earlier request", NOW - 33
-    )
+    busy = ReadFailure("reassignments", "cluster", "10.0.0.11:9092: not responding", NOW - 33)
     snapshot = replace(
         without_broker_2(small()),
         controller=None,

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-from math import inf
+from collections.abc import Sequence
+from math import ceil, inf
 from typing import Final
 
 from ktui.adapters.groups.consumed import as_consumed
@@ -18,7 +18,7 @@ from ktui.adapters.groups.model import (
 )
 from ktui.adapters.groups.verdict import group_status, stuck_before_first_commit
 from ktui.tui.text.formats import UNKNOWN, age, number, rate
-from ktui.widgets.charts.sparklines import Values, colour_sparkline, render_sparkline
+from ktui.widgets.charts.sparklines import Values, render_sparkline
 from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 READING: Final = "…"
@@ -51,6 +51,7 @@ STATUS_WORDS: Final = {
 }
 CATCHES_UP: Final = "catching up"
 _DEFAULT_COMMIT_INTERVAL_S: Final = 5.0
+_MIN_LAG_CHANGE: Final = 100
 _UNDECIDED: Final = (None, LagStatus.OK, LagStatus.WARNING)
 """The statuses that can outlast a group's consumers by a minute."""
 _TREND_MEMORY_S: Final = 90.0
@@ -265,8 +266,16 @@ def lag_history_cell(past: LagTimeline, width: int) -> Cell:
     newest, _ = past[-1]
     values = _resample_lag(past)
     used_width = max(1, width * (newest - first + 1) // PAST_STEPS)
-    (drawn,) = colour_sparkline(render_sparkline(values, used_width).rjust(width))
-    return (replace(drawn, value=max(lag for _, lag in past)),)
+    drawn = render_sparkline(values, used_width).rjust(width)
+    lags = [lag for _, lag in past]
+    return (TextRun(drawn, Tone.ACCENT if _has_lag_changed(lags) else Tone.STEADY, value=max(lags)),)
+
+
+def _has_lag_changed(lags: Sequence[int]) -> bool:
+    """Return whether the peaks of a lag doubled or halved. A healthy lag rises and falls between commits."""
+    third = ceil(len(lags) / 3)
+    peaks = max(lags[:third]), max(lags[third:-third] or lags), max(lags[-third:])
+    return max(peaks) >= max(2 * min(peaks), min(peaks) + _MIN_LAG_CHANGE)
 
 
 def _resample_lag(history: LagTimeline) -> Values:

@@ -20,7 +20,7 @@ from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.lower_bound import LowerBound
 from ktui.tui.cells.sparkline_heights import TOP, batch_records, dips, heights
 from ktui.tui.text.formats import age
-from ktui.widgets.charts.sparklines import Values, colour_sparkline, render_sparkline
+from ktui.widgets.charts.sparklines import Values, render_sparkline, sparkline_tone
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _SPANS_S: Final = (30, 60, 120, 300, 600, SHOWN_S)
@@ -70,14 +70,13 @@ def with_span(
 
 def draw(
     rates: RatesSnapshot, key: RateKey, width: int, top: float | None = None, past_key: RateKey | None = None
-) -> str:
-    """Draw the `rate_cells` of a key on their own scale, or up to a shared `top`."""
+) -> TextRun:
+    """Draw the `rate_cells` of a key on their own scale, or up to a shared `top`. Only a change is bright."""
     cells, cell_s, batch = _all_cells(rates, key, width, past_key)
     if not any(cells):  # A flat line at zero adds nothing to the number, and would redraw an idle screen.
-        return " " * width
-    if top is not None:
-        return render_sparkline(cells, width, top=top)
-    return _draw_heights(heights(cells, cell_s, batch), width)
+        return TextRun(" " * width, Tone.STEADY)
+    own = _draw_heights(heights(cells, cell_s, batch), width)
+    return TextRun(own if top is None else render_sparkline(cells, width, top=top), sparkline_tone(own))
 
 
 def sparkline(rates: RatesSnapshot, key: RateKey, width: int, top: float | None = None) -> Line:
@@ -87,12 +86,12 @@ def sparkline(rates: RatesSnapshot, key: RateKey, width: int, top: float | None 
     if (
         past
         and key in past.missing
-        and drawn[: len(_NO_PAST)].isspace()
+        and drawn.text[: len(_NO_PAST)].isspace()
         and width >= len(_NO_PAST)
         and _draws_past(rates)
     ):
-        return TextRun(_NO_PAST, Tone.MUTED), *colour_sparkline(drawn[len(_NO_PAST) :])
-    return colour_sparkline(drawn)
+        return TextRun(_NO_PAST, Tone.MUTED), TextRun(drawn.text[len(_NO_PAST) :], drawn.tone)
+    return (drawn,)
 
 
 def _draws_past(rates: RatesSnapshot) -> bool:

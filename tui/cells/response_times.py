@@ -29,5 +29,5 @@ def response_cell(latency: BrokerLatency | None, spark_width: int) -> Line:
     is_slow = latency is not None and latency.is_slow
     return (
         TextRun(f"{milliseconds(ms):>{_NUMBER_WIDTH}} ", Tone.WARN if is_slow else Tone.NORMAL, value=ms),
-        TextRun(sparkline, Tone.WARN if is_slow else Tone.MUTED),
+        TextRun(sparkline, Tone.WARN if is_slow else Tone.STEADY),
     )

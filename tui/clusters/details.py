@@ -66,7 +66,7 @@ def _other_problem_lines(summary: ClusterSummary, limit: int) -> list[Line]:
     """Return up to `limit` lines for unknown checks and for all problems except the worst, which the cluster's
     row shows.
     """
-    lines = [_problem_line(problem) for problem in summary.problems.counted_problems[1 : 1 + limit]]
+    lines = [_problem_line(problem) for problem in summary.other_problems[:limit]]
     if summary.problems.not_known:
         lines.append((TextRun(f"Unknown: {format_unknown_areas(summary.problems)}", Tone.MUTED),))
     return lines[:limit]

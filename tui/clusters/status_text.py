@@ -91,7 +91,7 @@ def status_detail(summary: ClusterSummary) -> str:
     if summary.worst is None:
         return safe(summary.reason) if summary.health <= ClusterHealth.BAD_PROFILE else ""
     impact = describe_effect(summary.worst.impact) or safe(summary.worst.reason or "")
-    others = summary.problems.counted_problems[1:]
+    others = summary.other_problems
     more = and_more(len(others) - 1)
     return "; ".join(filter(None, (impact, f"also {problem_title(others[0])}{more}" if others else "")))
 

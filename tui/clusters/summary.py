@@ -85,6 +85,12 @@ class ClusterSummary:
         return self.problems.worst if self.is_responding else None
 
     @property
+    def other_problems(self) -> list[Problem]:
+        """Return the problems that count besides the worst, most urgent first."""
+        worst = self.problems.worst
+        return [problem for problem in self.problems.counted_problems if problem is not worst]
+
+    @property
     def needs_attention(self) -> bool:
         """Return whether the cluster's health is critical or warning."""
         return self.health <= ClusterHealth.AMBER

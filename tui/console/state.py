@@ -253,10 +253,10 @@ class ConsoleState:
     def header_context(self, width: int = 0) -> HeaderContext:
         """Return the header's data other than the snapshot: cluster name, lock state, data age, health and rates.
 
-        The worst problem's title may use all the space that the rest leaves in a header of `width` cells.
+        The leading problem's title may use all the space that the rest leaves in a header of `width` cells.
         """
         context = self._header_context(width, MAX_TITLE_WIDTH)
-        if width and self.problems.worst is not None:
+        if width and self.problems.leading is not None:
             spare = width - required_width(header_segments(self.snapshot, context))
             if spare > 0:
                 return self._header_context(width, MAX_TITLE_WIDTH + spare)

@@ -18,7 +18,7 @@ _MAX_PERIOD_S: Final = 120
 _HARMLESS_IN_TOTALS: Final = Doubt.COARSE | Doubt.COMPACTED | Doubt.DELETED
 """Nearly every broker leads some compacted or expired partition."""
 UNRELIABLE_TIMESTAMPS: Final = "record timestamps do not match the time of writing"
-OVER_BUDGET: Final = "the backfill's limit on broker load was reached"
+OVER_BUDGET: Final = "ktui stopped reading to spare the brokers"
 COMPACTED: Final = "the topic is compacted"
 _REASONS: Final = {
     Doubt.COMPACTED: COMPACTED,

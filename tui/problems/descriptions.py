@@ -126,6 +126,11 @@ _AUTHENTICATION_STEPS: Final[Mapping[FailureKind | None, str]] = {
     FailureKind.CLIENT_CERTIFICATE: "renew the client certificate",
     FailureKind.SERVER_CERTIFICATE: "check the broker's certificate and CA",
 }
+_FLAPPING_PHRASES: Final = {
+    True: "is down and keeps dropping out",
+    False: "is up but keeps dropping out",
+    None: "keeps dropping out",
+}
 _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.CLUSTER_UNREACHABLE: _unreachable_title,
     ProblemKind.CLUSTER_MISMATCH: lambda problem: (
@@ -151,7 +156,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.BROKER_FENCED: _broker_title("is fenced"),
     ProblemKind.BROKER_CUT_OFF: _broker_title("cannot reach the quorum"),
     ProblemKind.BROKER_DISK_REPLACED: _broker_title("has an empty disk"),
-    ProblemKind.BROKER_FLAPPING: _broker_title("keeps dropping out"),
+    ProblemKind.BROKER_FLAPPING: lambda problem: _broker_title(_FLAPPING_PHRASES[problem.is_down])(problem),
     ProblemKind.BROKER_CATCHING_UP: lambda problem: (
         f"broker {problem.subject.broker} is {'catching up' if problem.next is SuggestedAction.WAIT else 'out of sync'}"
     ),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -26,7 +27,7 @@ from ktui.widgets.text.fitting import ELLIPSIS, cut, cut_start, text_width
 NOT_YET: Final = "○"
 LOCAL: Final = TimeFormatter()
 MAX_TITLE_WIDTH: Final = 40
-"""The width to which the header shortens the worst problem's title, unless it has space to spare."""
+"""The width to which the header shortens the leading problem's title, unless it has space to spare."""
 _CAUSE_WIDTH: Final = len("broker 3 is down: ")
 _PARTLY_OFFLINE: Final = " is partly offline"
 _LAGGING: Final = (ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND)
@@ -44,33 +45,16 @@ def health_verdict(
     error: str | None = None,
     title_width: int = MAX_TITLE_WIDTH,
 ) -> HealthIndicator:
-    """Return the header's health summary: not connected, stale, the worst problem, loading or OK.
+    """Return the header's health summary: not connected, stale, the leading problem, loading or OK.
 
     `silence_s` is the time since the last response, if that is long enough for the data to be stale.
     """
     if not snapshot.brokers_loaded and not snapshot.is_loaded:
         return HealthIndicator("NOT CONNECTED", Tone.BAD) if error else CONNECTING
-    worst = problems.worst
     if silence_s is not None and not snapshot.is_unanswered:
         return HealthIndicator(f"STALE {age(silence_s)}", Tone.BAD)
-    if worst is not None:
-        more = len(problems.counted_problems) - 1
-        worst = _with_cluster_counts(worst, snapshot)
-        others = f" (+{number(more)} more)" if more else ""
-        tone = SEVERITY_TONE[worst.severity]
-        sign = SEVERITY_SIGN[worst.severity]
-        if worst.kind in _LAGGING and snapshot.discovered_outage is not None:
-            # Without `-z`, the outage is not among the problems, but it matters more than a group's lag.
-            return HealthIndicator(f"ZooKeeper seems down (+{number(more + 1)} more)", tone, sign)
-        if _is_blocking_broker(worst):
-            fit = partial(_cause_and_impact, worst, others, snapshot.topics)
-            return HealthIndicator(fit(title_width + _CAUSE_WIDTH + len(others)), tone, sign, fit)
-        brief = partial(_brief_headline, worst, others, snapshot.topics, times, now)
-        is_partial = _is_partly_offline(worst, snapshot.topics)
-        text = headline(worst, times, now, title_width, is_partial=is_partial) + others
-        if ELLIPSIS in text and (worst.subject.topic or worst.impact.topic):
-            text = brief(title_width + len(others))
-        return HealthIndicator(text, tone, sign, brief)
+    if problems.leading is not None:
+        return _problem_verdict(snapshot, problems.counted_problems, times, now, title_width)
     if not snapshot.is_loaded:
         return HealthIndicator("loading topics…", Tone.MUTED, NOT_YET)
     snoozed_count = len(snoozed_root_problems(problems))
@@ -80,6 +64,45 @@ def health_verdict(
             f"OK so far (unknown: {format_unknown_areas(problems)}){suffix}", Tone.NORMAL, NOT_YET
         )
     return HealthIndicator(f"OK{suffix}", Tone.GOOD, OK_SYMBOL)
+
+
+def _problem_verdict(
+    snapshot: ClusterSnapshot, problems: Sequence[Problem], times: TimeFormatter, now: float, title_width: int
+) -> HealthIndicator:
+    """Return the headline of the first problem, with a count of the others."""
+    first = _with_cluster_counts(problems[0], snapshot)
+    more = len(problems) - 1
+    others = f" (+{number(more)} more)" if more else ""
+    tone = SEVERITY_TONE[first.severity]
+    sign = SEVERITY_SIGN[first.severity]
+    if first.kind in _LAGGING and snapshot.discovered_outage is not None:
+        # Without `-z`, the outage is not among the problems, but it matters more than a group's lag.
+        return HealthIndicator(f"ZooKeeper seems down (+{number(more + 1)} more)", tone, sign)
+    if _is_blocking_broker(first):
+        fit = partial(_cause_and_impact, first, others, snapshot.topics)
+        return HealthIndicator(fit(title_width + _CAUSE_WIDTH + len(others)), tone, sign, fit)
+    title = headline(first, times, now, title_width, is_partial=_is_partly_offline(first, snapshot.topics))
+    critical = sum(problem.severity is Severity.RED for problem in problems)
+    if critical and first.severity is not Severity.RED:
+        fit = partial(_with_critical_count, title, more, critical)
+        return HealthIndicator(title + _critical_counts(more, critical)[0], tone, sign, fit)
+    brief = partial(_brief_headline, first, others, snapshot.topics, times, now)
+    is_name_cut = ELLIPSIS in title and (first.subject.topic or first.impact.topic)
+    return HealthIndicator(
+        brief(title_width + len(others)) if is_name_cut else title + others, tone, sign, brief
+    )
+
+
+def _critical_counts(more: int, critical: int) -> tuple[str, str]:
+    """Return the long and the short count of the critical problems that follow a warning."""
+    rest = f"{number(more)} more, " if more > critical else ""
+    return f" (+{rest}{number(critical)} critical)", f" {SEVERITY_SIGN[Severity.RED]} {number(critical)}"
+
+
+def _with_critical_count(title: str, more: int, critical: int, width: int) -> str:
+    """Fit a warning's title in `width`. The count stays, because nothing else in the header is critical."""
+    long, short = _critical_counts(more, critical)
+    return title + long if text_width(title + long) <= width else cut(title, width - len(short)) + short
 
 
 def _is_blocking_broker(problem: Problem) -> bool:
@@ -224,6 +247,18 @@ def _unreachable_headline(brokers: int) -> str:
 def format_unknown_areas(problems: ProblemsSnapshot) -> str:
     """List the areas whose health is unknown, such as `groups, zookeeper`."""
     return ", ".join(map(safe, problems.not_known))
+
+
+def count_problems(problems: ProblemsSnapshot) -> str:
+    """Count everything that a list shows as a problem of its own, such as `2 problems, 1 snoozed, 1 note`."""
+    snoozed = len(snoozed_root_problems(problems))
+    notes = sum(each.explained_by is None and each.severity is Severity.NOTE for each in problems.problems)
+    parts = [counted(len(problems.counted_problems), "problem")]
+    if snoozed:
+        parts.append(f"{number(snoozed)} snoozed")
+    if notes:
+        parts.append(counted(notes, "note"))
+    return ", ".join(parts)
 
 
 def snoozed_root_problems(problems: ProblemsSnapshot) -> list[Problem]:

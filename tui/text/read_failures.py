@@ -18,6 +18,9 @@ MAX_FAILURE_LINES: Final = 12
 """The line limit on the problems screen, where users look for read failures."""
 _WITHHELD: Final = re.compile(r"^\w+ not sent: ")
 _STALE_ZOOKEEPER: Final = re.compile(r"its data is stale(?: \((.*)\))?$")
+_SILENCE: Final = re.compile(
+    r"(?:(?P<address>\S+:\d+): )?(?:not responding|(?:connected, but )?no response within (?P<waited>[\d.]+) s)"
+)
 _MAX_NAMES: Final = 3
 
 
@@ -48,14 +51,37 @@ def read_failure_lines(
 
 
 def group_by_cause(faults: Sequence[ReadFailure]) -> list[list[ReadFailure]]:
-    """Group the failures that have the same reason. Requests withheld for ZooKeeper's outage belong to that outage."""
+    """Group the failures that have the same reason, or wait for the same node.
+
+    Requests withheld for ZooKeeper's outage belong to that outage.
+    """
     outage = next(filter(is_zookeeper_outage, faults), None)
     groups: dict[str, list[ReadFailure]] = {}
     for fault in faults:
         cause = _WITHHELD.sub("", fault.reason)
+        if (node := _silent_node(fault)) is not None:
+            groups.setdefault(node, []).append(fault)
+            continue
         is_consequence = cause != fault.reason and "ZooKeeper" in cause
         groups.setdefault(outage.reason if outage and is_consequence else cause, []).append(fault)
     return list(groups.values())
+
+
+def _silent_node(fault: ReadFailure) -> str | None:
+    """Return the broker or address that has not responded, or None if the failure has another cause."""
+    silence = _SILENCE.fullmatch(fault.reason)
+    if silence is None or fault.blocks:
+        return None
+    return silence["address"] if fault.broker is None else fault.where
+
+
+def _format_silence(node: str, faults: Sequence[ReadFailure], now: float, max_names: int) -> Line:
+    """Format the first sign of a hang. It names the data, because the node may still respond to other requests."""
+    silences = ((fault.since, _SILENCE.fullmatch(fault.reason)) for fault in faults)
+    silent_s = max(now - since + float(found["waited"] or 0) for since, found in silences if found)
+    state = f"has not responded for {age(silent_s)}" if silent_s >= 1 else "is not responding"
+    data = first_few(list(dict.fromkeys(fault.what for fault in faults)), max_names)
+    return (TextRun(f"▲ {safe(node)} {state}", Tone.WARN), TextRun(f" to requests for {safe(data)}"))
 
 
 def is_zookeeper_outage(fault: ReadFailure) -> bool:
@@ -78,6 +104,8 @@ def _format_age(note: ReadFailure, now: float) -> Line:
 def _format_cause(faults: Sequence[ReadFailure], now: float, max_names: int) -> Line:
     """Format the failures that have one cause: the data, its location, the reason and the age."""
     first = faults[0]
+    if (node := _silent_node(first)) is not None:
+        return _format_silence(node, faults, now, max_names)
     if first.kind is FailureKind.WITHHELD:  # This is normal in Docker, so it is not a warning.
         return (TextRun(f"Topic configs not read: {safe(_WITHHELD.sub('', first.reason))}"),)
     if is_zookeeper_outage(first) and _STALE_ZOOKEEPER.search(first.reason):

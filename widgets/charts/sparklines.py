@@ -59,7 +59,11 @@ _RAMPS: Final = {Glyphs.BLOCKS: "▁▂▃▄▅▆▇█", Glyphs.ASCII: "_.-=+
 _LOWER_BOUND_RAMPS: Final = {Glyphs.BLOCKS: "⣀⣤⣶⣿", Glyphs.ASCII: ",;/%"}
 _GAPS: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: " "}
 _PADDING: Final = " "
-_IDLE_CHARACTERS: Final = frozenset((_PADDING, *_GAPS.values(), *(ramp[0] for ramp in _RAMPS.values())))
+_LEVELS: Final = {
+    bar: level for ramp in (*_RAMPS.values(), *_LOWER_BOUND_RAMPS.values()) for level, bar in enumerate(ramp)
+}
+_MIN_CHANGE: Final = 2
+"""The number of levels between two bars that is a change. One level can be a matter of rounding."""
 
 
 def render_sparkline(
@@ -86,8 +90,15 @@ def render_sparkline(
 
 
 def colour_sparkline(drawn: str) -> Line:
-    """Give a sparkline its one colour. A sparkline of only zeros and gaps is muted."""
-    return (TextRun(drawn, Tone.MUTED if _IDLE_CHARACTERS.issuperset(drawn) else Tone.ACCENT),)
+    """Give a sparkline its one colour."""
+    return (TextRun(drawn, sparkline_tone(drawn)),)
+
+
+@lru_cache(maxsize=1_024)
+def sparkline_tone(drawn: str) -> Tone:
+    """Return a bright tone for a sparkline that shows a change, and a dim one for a steady sparkline."""
+    levels = [_LEVELS[bar] for bar in drawn if bar in _LEVELS]
+    return Tone.ACCENT if levels and max(levels) - min(levels) >= _MIN_CHANGE else Tone.STEADY
 
 
 def peak(values: Values, width: int, *, shape: SparkShape = SQUEEZED) -> float:

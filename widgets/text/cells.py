@@ -32,6 +32,8 @@ class Tone(StrEnum):
     """The current location, such as the active tab."""
     PAST = "past"
     """The older part of a curve. The newest part is ACCENT."""
+    STEADY = "steady"
+    """A sparkline without a change, which is dimmer than any text. One with a change is ACCENT."""
     RULE = "rule"
     """Borders and separator lines."""
     NUMBER = "number"

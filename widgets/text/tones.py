@@ -27,6 +27,7 @@ _RULES: dict[Tone, str] = {
     Tone.KEY: "color: $text-primary; text-style: bold;",
     Tone.CURRENT: "color: $foreground; background: $primary-muted; text-style: bold;",
     Tone.PAST: "color: $text-primary 70%;",
+    Tone.STEADY: "color: $foreground 35%;",
     Tone.RULE: "color: $border-blurred;",
     Tone.NUMBER: "color: $text-warning;",
 }
@@ -44,6 +45,7 @@ _ANSI_RULES: dict[Tone, str] = {
     Tone.MUTED: "color: ansi_default; text-style: dim;",
     Tone.CURRENT: "background: transparent; text-style: bold reverse;",
     Tone.PAST: "color: $text-primary; text-style: dim;",
+    Tone.STEADY: "color: ansi_default; text-style: dim;",
 }
 
 SERIES_COLOURS: Final = {

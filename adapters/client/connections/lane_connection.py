@@ -250,7 +250,7 @@ class LaneConnection:
                 # The caller ahead is still connecting. This one may have spent most of its time in another queue.
                 self._node.record_timeout(timeout_s)
                 raise (attempt.timeout or attempt.timeout_error(timeout_s)).with_traceback(None) from None
-            raise NoResponseError(f"{self._address}: still busy with an earlier request") from None
+            raise NoResponseError(f"{self._address}: not responding") from None
         try:
             yield
         finally:
@@ -402,7 +402,7 @@ class LaneConnection:
         await self._settle_abandoned_request(deadline)
         if self.connection is not None and self.is_connected:
             if self._has_abandoned_request:
-                raise NoResponseError(f"{self._address}: still busy with an earlier request")
+                raise NoResponseError(f"{self._address}: not responding")
             if self.connection.expires_soon(self._network.setup_s):
                 self._supply.prepare(self._lane, timeout_s)
             return self.connection

@@ -31,10 +31,9 @@ _MIN_UP_S: Final = 3.0
 _FREEZE_NOTICED_WITHIN_S: Final = 10.0
 """A broker that was up for less than this before the metadata froze may never have returned, so no drop counts."""
 _VOTER_CHANGES: Final = (SuggestedAction.REPLACE_VOTER, SuggestedAction.ADD_VOTER)
+_ABSENCES: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED, ProblemKind.BROKER_NOT_RESPONDING)
 _SYMPTOMS: Final = (
-    ProblemKind.BROKER_MISSING,
-    ProblemKind.BROKER_FENCED,
-    ProblemKind.BROKER_NOT_RESPONDING,
+    *_ABSENCES,
     ProblemKind.BROKER_CATCHING_UP,
     ProblemKind.SLOW_BROKER,
     ProblemKind.CONTROLLER_MISSING,
@@ -129,6 +128,7 @@ def _with_flapping(
         reason=f"left {len(flapping.drops)} times in {counted(minutes, 'minute')}; look for crashes, long GC pauses "
         "and network faults",
         may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
+        is_down=any(other.kind in _ABSENCES and other.subject.broker == broker for other in found),
     )
     for other in found:
         # A voter with a new disk stays out of the quorum however stable its process becomes.

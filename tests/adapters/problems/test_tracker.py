@@ -2,7 +2,16 @@
 
 from __future__ import annotations
 
-from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+import pytest
+
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+)
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemTracker, link_causes
 
 BROKER = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=3), Severity.AMBER, 50.0)
@@ -97,3 +106,30 @@ def test_consumer_group_problems_are_dated_by_their_known_start_not_by_first_det
     assert book.take([unseen], (), now=100.0).group_since("reports") is None
     losing = Problem(ProblemKind.GROUP_LOSING_RECORDS, ProblemSubject(group="reports"), Severity.RED, 120.0)
     assert book.take([unseen, losing], (), now=130.0).group_since("reports") == 120.0
+
+
+@pytest.mark.parametrize(
+    ("kind", "severity", "action", "leads"),
+    [
+        (ProblemKind.BROKER_MISSING, Severity.AMBER, SuggestedAction.START, True),
+        (ProblemKind.BROKER_NOT_RESPONDING, Severity.AMBER, SuggestedAction.CHECK_BROKER, True),
+        (ProblemKind.BROKER_FLAPPING, Severity.AMBER, SuggestedAction.CHECK_BROKER, True),
+        (ProblemKind.CONTROLLER_MISSING, Severity.AMBER, SuggestedAction.START, True),
+        (ProblemKind.DISK_FULL, Severity.RED, SuggestedAction.FREE_SPACE, True),
+        (ProblemKind.DISK_FULL, Severity.AMBER, SuggestedAction.FREE_SPACE, False),
+        (ProblemKind.BROKER_MISSING, Severity.NOTE, SuggestedAction.UNREGISTER, False),
+        (ProblemKind.BROKER_MISSING, Severity.AMBER, SuggestedAction.ADD_LISTENER, False),
+        (ProblemKind.ZOOKEEPER_UNREACHABLE, Severity.AMBER, SuggestedAction.CHECK_NETWORK, False),
+        (ProblemKind.LEADERS_AWAY, Severity.AMBER, SuggestedAction.ELECT, False),
+        (ProblemKind.ONE_COPY, Severity.AMBER, SuggestedAction.REASSIGN, False),
+    ],
+)
+def test_only_a_failure_of_the_cluster_precedes_a_stuck_group(
+    kind: ProblemKind, severity: Severity, action: SuggestedAction, leads: bool
+) -> None:
+    other = Problem(kind, ProblemSubject(broker=2), severity, 70.0, next=action)
+    view = ProblemTracker().take([STUCK, other], (), now=100.0)
+    assert view.problems == ((other, STUCK) if leads else (STUCK, other))
+    assert view.leading == view.problems[0]
+    assert view.worst is not None
+    assert view.worst.severity is Severity.RED

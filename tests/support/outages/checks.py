@@ -26,6 +26,8 @@ _BROKER_ROWS: Final = {
     "status": rf"(?m)^ +(\d)  \S+ +({_STATE})",
 }
 
+_FLAPPING = r"broker (\d+) (?:is down and |is up but )?keeps dropping out"
+
 
 def _broker_states(name: str, screen: str) -> dict[int, str]:
     # Piped output keeps the words that scripts match, and they do not tell a refusal from silence.
@@ -169,7 +171,7 @@ def problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
     catching_up = set(map(int, re.findall(r"broker (\d+) is (?:catching up|out of sync)", screen)))
     throttled = {truth.catching_up} - {None}
     # The list shows only causes, and catching up is a symptom of flapping.
-    flapping = set(map(int, re.findall(r"broker (\d+) keeps dropping out", screen))) & truth.suspects()
+    flapping = set(map(int, re.findall(_FLAPPING, screen))) & truth.suspects()
     if truth.has_majority() and not throttled - flapping <= catching_up <= throttled | truth.out_of_sync():
         yield f"brokers that are catching up: shown {catching_up}, really {throttled}"
     current, _, _history = screen.partition("Events around that time")
@@ -179,7 +181,7 @@ def problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
 
 def remembered_problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
     """Check the problems that only a console that was open at the time can find."""
-    flapping = set(map(int, re.findall(r"broker (\d+) keeps dropping out", screen)))
+    flapping = set(map(int, re.findall(_FLAPPING, screen)))
     if not {truth.flapping} - {None} <= flapping <= truth.suspects():
         yield f"flapping brokers: shown {flapping}, really {truth.flapping}"
     emptied = set(map(int, re.findall(r"(\d+) has (?:a new|an empty) disk", screen)))

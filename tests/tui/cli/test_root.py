@@ -85,7 +85,7 @@ def test_status_exits_2_if_the_server_accepts_the_connection_but_never_responds(
         address = f"127.0.0.1:{silent.getsockname()[1]}"
         done = ktui("status", option, address, "--timeout", "2")
     assert (done.returncode, done.stdout) == (2, "")
-    assert f"{address}: protocol: " in done.stderr
+    assert f"{address}: {'protocol: ' if option == '-z' else ''}connected, but " in done.stderr
     assert option == "-z" or "within 2 s" in done.stderr
     assert done.stderr.count("\n") == 1
 

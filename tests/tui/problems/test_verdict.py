@@ -20,7 +20,7 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemTracker
 from ktui.tui.problems.all_clear import no_problems_message
-from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.problems.verdict import count_problems, health_verdict
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.verdict import HealthIndicator
 from ktui.widgets.text.cells import Tone
@@ -186,3 +186,16 @@ def test_narrow_header_says_offline_if_every_counted_partition_is(
     down = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=3), Severity.RED, impact=effect)
     verdict = health_verdict(small(), ProblemTracker().take([down], (), NOW), now=NOW, title_width=10)
     assert verdict.words == f"broker 3 down: 5 {state}"
+
+
+def test_header_leads_with_a_dead_broker_and_counts_the_critical_problems_at_any_width() -> None:
+    down = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=2), Severity.AMBER)
+    stuck = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="billing"), Severity.RED)
+    behind = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="audit"), Severity.AMBER)
+    note = Problem(ProblemKind.LEADERS_AWAY, ProblemSubject(), Severity.NOTE)
+    assert verdict_from_problems([stuck, down]).run.text == "▲ broker 2 is down (+1 critical)"
+    verdict = verdict_from_problems([stuck, behind, down])
+    assert verdict.words == "broker 2 is down (+2 more, 1 critical)"
+    assert verdict.shorten is not None
+    assert verdict.shorten(20) == "broker 2 is down ✕ 1"
+    assert count_problems(ProblemTracker().take([stuck, down, note], (), NOW)) == "2 problems, 1 note"

@@ -28,3 +28,15 @@ def test_read_failures_caused_by_a_zookeeper_outage_share_one_line() -> None:
     (line,) = map(plain, read_failure_lines((*WITHHELD, *zookeeper_lost().snapshot.faults), NOW))
     assert "10.0.0.21:2181: connect: connection refused" in line
     assert len(line) <= 80
+
+
+def test_requests_that_wait_for_one_broker_share_a_line_in_plain_words() -> None:
+    failures = (
+        ReadFailure("throughput", "broker 2", "h:9092: not responding", NOW),
+        ReadFailure("log dirs", "broker 2", "h:9092: connected, but no response within 2 s", NOW - 1),
+        ReadFailure("throughput", "broker 3", "h:9093: not responding", NOW),
+    )
+    assert list(map(plain, read_failure_lines(failures, NOW))) == [
+        "▲ broker 2 has not responded for 3s to requests for throughput, log dirs",
+        "▲ broker 3 is not responding to requests for throughput",
+    ]

@@ -346,7 +346,7 @@ async def test_topic_is_deleted_only_after_its_name_is_typed(cluster: Any, kafka
 
 
 async def test_delete_dialog_marks_a_size_that_a_leader_has_failed_to_update(cluster: Any) -> None:
-    stuck = ReadFailure("log dirs", "broker 1", "still busy with an earlier request", 0.0)
+    stuck = ReadFailure("log dirs", "broker 1", "not responding", 0.0)
     async with topics(cluster) as ui:
         await ui.publish(replace(SNAPSHOT, faults=(stuck,), sizes=sizes({"payments": 654_336})))
         await opened(ui, "G", "ctrl+d")

@@ -19,7 +19,7 @@ def with_stale_broker(broker: int) -> ClusterSnapshot:
     topics = [topic("orders", [partition(0, (1, 2, 3))]), topic("audit", [partition(0, (2, 3, 1))])]
     replicas = {each: {"orders": {0: 654_336}, "audit": {0: 2_048}} for each in (1, 2, 3)}
     known = replace(sizes({"orders": 654_336, "audit": 2_048}), replicas=replicas)
-    fault = ReadFailure("log dirs", f"broker {broker}", "still busy with an earlier request", NOW)
+    fault = ReadFailure("log dirs", f"broker {broker}", "not responding", NOW)
     return kraft(topics, sizes=known, faults=(fault,))
 
 

@@ -113,7 +113,7 @@ def _cluster_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[st
     if snapshot.mode is not Mode.UNKNOWN or not labels:
         labels.append(_MODES[snapshot.mode])
     yield f"Cluster     {safe(snapshot.cluster_id or '?')}  {', '.join(labels)}{version}"
-    source = describe_metadata_source(snapshot, is_replay=is_replay)
+    source = describe_metadata_source(snapshot, is_brief=is_replay)
     if source is not None:
         yield f"Source      {source}"
     controller = snapshot.controller

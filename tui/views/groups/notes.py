@@ -10,9 +10,8 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
 from ktui.adapters.common.formats import and_more, counted
-from ktui.adapters.groups.consumed import consumed_partitions
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType, LagStatus
-from ktui.adapters.groups.verdict import group_status, is_stuck, stuck_before_first_commit
+from ktui.adapters.groups.verdict import group_status, partly_stuck
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.lag_cells import STATUS_TONE
@@ -156,12 +155,10 @@ def lag_advice(
             )
             return
         case LagStatus.STALLED:
-            parts = consumed_partitions(detail)
-            stuck = sum(part.status is LagStatus.STALLED or is_stuck(part, detail) for part in parts)
-            stuck += len(stuck_before_first_commit(detail))
+            counts = partly_stuck(detail)
             problem = (
-                f"The group is stuck on {stuck:,} of {len(parts):,} partitions."
-                if 0 < stuck < len(parts)
+                f"The group is stuck on {counts[0]:,} of {counts[1]:,} partitions."
+                if counts
                 else "The group has members but is not committing."
             )
             action = f"press {diagnose_key} to find out why."

@@ -112,7 +112,7 @@ def _detail_rows(facts: OverviewFacts, width: int, rows: int, *, is_compact: boo
     details = [PanelRow(line, RowLink(QUORUM, index)) for index, line in lines]
     if is_compact:  # The title counts the quorum.
         return details[: min(rows, max(1, len(details) - 1))]
-    details += [PanelRow(line) for line in _cluster_info_lines(snapshot, is_replay=facts.is_replay)]
+    details += [PanelRow(line) for line in _cluster_info_lines(snapshot)]
     return [PanelRow(_internal_note(facts, width)), *details] if rows > len(details) else details[:rows]
 
 
@@ -188,7 +188,7 @@ def _broker_line(
         TextRun(f"{leaders:>{_NUMBER_WIDTH}}"),
         TextRun(f"{disk.text:>{widths.disk}}", disk.tone),
         TextRun(f"{per_s:>{_NUMBER_WIDTH}}"),
-        TextRun(f"{spark:>{widths.spark}}", Tone.ACCENT),
+        TextRun(f"{spark.text:>{widths.spark}}", spark.tone),
     )
 
 
@@ -320,7 +320,7 @@ def _controller_label(snapshot: ClusterSnapshot) -> TextRun:
     return TextRun(f"{CONTROLLER_SYMBOL} {controller.id}{epoch}", Tone.ACCENT)
 
 
-def _cluster_info_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[Line]:
+def _cluster_info_lines(snapshot: ClusterSnapshot) -> Iterator[Line]:
     """Yield lines with the Kafka versions, the cluster mode, the metadata source and the cluster ID."""
     versions = sorted({broker.version for broker in snapshot.brokers if broker.version})
     parts = [release_label(", ".join(map(safe, versions)))] if versions else []
@@ -329,7 +329,7 @@ def _cluster_info_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterat
     if snapshot.metadata_version:
         parts.append(f"metadata {safe(snapshot.metadata_version)}")
     yield (TextRun("   ".join(parts), Tone.MUTED),)
-    source = describe_metadata_source(snapshot, is_replay=is_replay)
+    source = describe_metadata_source(snapshot, is_brief=True)
     if source is not None:
         yield (TextRun(f"Source  {source}", Tone.WARN if source is POLLING_FALLBACK_LABEL else Tone.MUTED),)
     if snapshot.cluster_id:

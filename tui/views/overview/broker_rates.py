@@ -7,9 +7,10 @@ from ktui.adapters.rates.past.model import APPLICATIONS
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.cells.rate_sparklines import draw, rate_cells
 from ktui.widgets.charts.sparklines import Values
+from ktui.widgets.text.cells import TextRun
 
 
-def cluster_sparkline(rates: RatesSnapshot, width: int) -> str:
+def cluster_sparkline(rates: RatesSnapshot, width: int) -> TextRun:
     """Draw the messages per second that applications send to the cluster. Older recordings have only its total."""
     return draw(rates.of_applications or rates.with_lower_bounds, CLUSTER, width, None, APPLICATIONS)
 
@@ -26,7 +27,7 @@ def broker_samples(rates: RatesSnapshot, broker: int, count: int) -> Values:
     return rate_cells(rates.of_applications, broker, count, (APPLICATIONS, broker))
 
 
-def broker_sparkline(rates: RatesSnapshot, broker: int, width: int, top: float | None) -> str:
+def broker_sparkline(rates: RatesSnapshot, broker: int, width: int, top: float | None) -> TextRun:
     """Draw the `broker_samples` on their own scale, or up to a shared `top`."""
     if rates.of_applications is None:
         return draw(rates, broker, width, top)

@@ -97,7 +97,7 @@ def event_panel(
 
 def _cluster_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
     """Yield the latest `limit` event groups, and older outages that have not ended."""
-    worst = facts.problems.worst
+    worst = facts.problems.leading
     described = worst.subject.broker if worst is not None and worst.kind in _BROKER_OUTAGES else None
     sort_at = facts.now
     for position, group in enumerate(

@@ -15,7 +15,7 @@ from ktui.adapters.groups.consumed import as_consumed
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
-from ktui.adapters.groups.verdict import group_status
+from ktui.adapters.groups.verdict import group_status, partly_stuck
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.group_attention import (
@@ -316,6 +316,8 @@ def _lagging_row(detail: GroupDetail) -> _GroupRow:
     state = LagStatus.STOPPED if label == NO_MEMBERS else group_status(detail)
     read = as_consumed(detail)
     status, tone = _STATUS_LABELS.get(state, (label if label == CATCHES_UP else "lagging", Tone.NORMAL))
+    if state is LagStatus.STALLED and (counts := partly_stuck(detail)):
+        status = f"stuck on {counts[0]:,} of {counts[1]:,}"
     if read.status is LagStatus.OK and read.lost:
         status = "records lost"
         tone = Tone.BAD

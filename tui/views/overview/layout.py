@@ -109,7 +109,7 @@ class _Board:
         yield Claim(Area.GROUPS, 2, 2)
         yield Claim(Area.TOPICS, topics.height(2, _RULE), 2)
         yield Claim(Area.HEALTH, self._whole_health)
-        if facts.problems.worst is not None:
+        if facts.problems.leading is not None:
             failed = count - count_brokers_up(facts.snapshot, facts.problems.problems)
             yield Claim(Area.BROKERS, _RULE + min(count, failed + 1))  # One row counts the others.
             yield Claim(Area.GROUPS, _RULE + groups(2))

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
+from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.rates.changes import Changes
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.frozen import frozen
@@ -22,6 +23,8 @@ _FAILOVER_S: Final = 60
 _MAX_SCANNED_GROUPS: Final = 200
 _MAX_STARTS: Final = 3
 """If more topics start at once, as in a new cluster, moving them would leave nothing to rank as the busiest."""
+_TOGETHER_S: Final = 90
+"""The time within which topics count as having started together."""
 
 
 @frozen
@@ -40,6 +43,8 @@ class TopicLists:
     """The number of largest topics, which stand in for empty lists."""
     heavy: Sequence[str] = ()
     """The topics with a large share of the bytes, which are among the busiest however few records they get."""
+    shared_start: Sequence[TrafficChange] = ()
+    """The starts of the topics that started together, earliest first. These topics have no `marks`."""
 
     def __len__(self) -> int:
         return len(self.names)
@@ -105,16 +110,27 @@ def topic_lists(facts: OverviewFacts) -> TopicLists:
         dict.fromkeys((*cut_off, *changed_names, *(name for name in leading if name not in busiest)))
     )
     names = tuple(sorted({*changed, *busiest}))
+    marks = marked_changes(rates, topics)
+    together = _started_together({name: marks[name] for name in busiest if name in marks})
     return TopicLists(
         changed,
         busiest,
         names,
-        marked_changes(rates, topics),
+        {name: change for name, change in marks.items() if name not in together},
         frozenset(offline),
         lost,
         len(facts.largest),
         heavy,
+        tuple(together.values()),
     )
+
+
+def _started_together(changes: Changes) -> Changes:
+    """Return the largest set of topics that started at about the same time, if it is too large to label each."""
+    starts = sorted((change.at, name) for name, change in changes.items() if change.kind == "new")
+    windows = ([name for at, name in starts if 0 <= at - first <= _TOGETHER_S] for first, _ in starts)
+    names = max(windows, key=len, default=[])
+    return {name: changes[name] for name in names} if len(names) > _MAX_STARTS else {}
 
 
 def _failure_times(facts: OverviewFacts) -> Sequence[float]:

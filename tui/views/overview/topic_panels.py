@@ -44,7 +44,11 @@ def busiest_panel(
 ) -> Panel:
     """Build the Busiest topics panel from `names`. Its title says if some of the busiest are among the `changed`."""
     title = "Busiest topics" if {*changed}.isdisjoint(lists.busiest) else "Busiest of the rest"
-    return _panel((TextRun(title, Tone.TITLE),), facts, lists, names, width, _USUAL_NAME_WIDTH)
+    heading: Line = (TextRun(title, Tone.TITLE),)
+    if starts := lists.shared_start:
+        mark = change_mark(starts[0], facts.rates.at, MARK_WIDTH)
+        heading += (TextRun(f"  {len(starts)}{mark.text}", Tone.MUTED),)
+    return _panel(heading, facts, lists, names, width, _USUAL_NAME_WIDTH)
 
 
 def _marks(
@@ -81,6 +85,7 @@ def _panel(
 ) -> Panel:
     """Build a row for each topic. A mark takes its cells from the name, and is short unless `name_width` remains.
 
+    During a failure of the cluster, a mark that would cut the name is left out.
     With `times`, a mark also has the clock time if that fits, so that it can be compared with a deployment.
     """
     rates = facts.rates.with_lower_bounds
@@ -93,6 +98,8 @@ def _panel(
         texts = _marks(lists, names, rates.at, SHORT_MARK_WIDTH, None)
     texts = {**_byte_notes(lists, names, rates), **texts}
     mark_cells = max([len(mark.text) for mark in texts.values()], default=0)
+    if facts.problems.has_cluster_failure:
+        texts = {name: mark for name, mark in texts.items() if len(name) + mark_cells <= text_cells}
     top = shared_scale_max(rates, lists.names, cells) if facts.has_common_scale else None
 
     def line(name: str) -> Line:

@@ -34,7 +34,6 @@ from ktui.tui.views.small_charts import chart_gap_s, chart_span_s
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.marks import ChartEvent
-from ktui.widgets.charts.sparklines import colour_sparkline
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, fit, text_width
@@ -82,8 +81,8 @@ def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     if rows < _MIN_CHART_ROWS and has_traffic:
         cells = spark_width(width)
         note = _rate_note(rates, "", room - cells)
-        drawn = colour_sparkline(cluster_sparkline(rates, cells))
-        return Panel(title, (TextRun(note and f"{note}  ", Tone.MUTED), *drawn), key=RowLink(CHART))
+        drawn = cluster_sparkline(rates, cells)
+        return Panel(title, (TextRun(note and f"{note}  ", Tone.MUTED), drawn), key=RowLink(CHART))
     note = _rate_note(rates, _past_legend(facts.curve), room)
     lines: Sequence[Line] = ((TextRun(_no_traffic_message(rates), Tone.MUTED),),)
     if has_traffic:

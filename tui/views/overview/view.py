@@ -56,15 +56,16 @@ class OverviewView(View):
     ABOUT = HelpPage(
         "Cluster health, throughput, consumer lag and recent events.",
         (
-            ("Top panel", "the worst problem, its impact and the next step"),
+            ("Top panel", "the most urgent problem, its impact and the next step"),
             ("+26 internal", "messages per second on Kafka's own topics"),
             ("░ past", "traffic before ktui started, estimated from timestamps"),
             ("⢀⢄⢔░", "estimated or partly measured traffic; · is no data"),
             ("? ≥ ≈ est.", "unknown, at least, approximate time, estimated"),
-            ("Bright blue", "the newest part of a curve"),
+            ("Bright blue", "a sparkline that changed, or the newest part of a curve"),
             ("Brokers", "● up, ▲ failing, ▼ shutting down, ✕ down, ◆ controller"),
             ("Changed", "topics whose traffic changed; msg/s is a 1-minute mean"),
             ("Groups", "groups with problems first, with their lag and time lag"),
+            ("Metadata log", "needs ClusterAction, which allows impersonating users"),
         ),
         (
             ("open", "open the selected item"),

@@ -33,7 +33,7 @@ from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.problems.stopped_groups import stopped_groups_notice
 from ktui.tui.problems.subjects import problem_subject
-from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
+from ktui.tui.problems.verdict import count_problems, format_unknown_areas, snoozed_root_problems
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.transactions import SelectedTransaction, blocking_transaction
 from ktui.tui.subject import NO_SUBJECT, Kind, Subject, partition_subject, subject_of
@@ -75,7 +75,7 @@ class ProblemsView(DetailedTableView):
     """The Problems screen, which lists problems worst first and shows the details of the selected one."""
 
     ABOUT = HelpPage(
-        "Current problems, worst first, with their impact and the next step.",
+        "Current problems, cluster failures first, with impact and next step.",
         (
             ("✕", "critical: clients are blocked or need intervention"),
             ("▲", "warning: at risk from another failure, or getting worse"),
@@ -339,7 +339,7 @@ class ProblemsView(DetailedTableView):
         """Format the number of problems for the title, such as `5 problems, worst first`."""
         view = self.state.problems
         count = len(view.counted_problems)
-        text = counted(count, "problem")
+        text = count_problems(view)
         if not count:
             all_clear = "No active problems" if snoozed_root_problems(view) else "No problems found"
             text = stopped_groups_notice(view) or (f"{all_clear} so far" if view.not_known else all_clear)
@@ -351,7 +351,8 @@ class ProblemsView(DetailedTableView):
 
     def status_notes(self) -> Sequence[Line]:
         """Return the notes next to the title, and the tables that `tab` cycles through."""
-        count = len(self.state.problems.counted_problems)
+        view = self.state.problems
+        count = sum(each.explained_by is None for each in view.problems) if view.leading else 0
         labels = _MODE_LABELS | ({ProblemTableMode.ALL: f"all {number(count)}"} if count else {})
         return (*super().status_notes(), tab_names(labels.values(), labels[self._mode]))
 

@@ -134,7 +134,7 @@ async def test_running_request_continues_if_a_request_queued_behind_it_times_out
             send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=FOREVER_S))
         )
         await wait_for_request(stub, METADATA)
-        with pytest.raises(NoResponseError, match="still busy with an earlier request") as caught:
+        with pytest.raises(NoResponseError, match="not responding") as caught:
             await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=0.05))
         assert not isinstance(caught.value, ConnectionLostError)
         assert not first.done()
@@ -201,7 +201,7 @@ async def test_expensive_request_is_not_resent_while_the_broker_has_not_answered
         with pytest.raises(ConnectionLostError, match="no response within"):
             await send_raw_request(links[0])
         for link in links:
-            with pytest.raises(NoResponseError, match="still busy with an earlier request"):
+            with pytest.raises(NoResponseError, match="not responding"):
                 await send_raw_request(link)
         assert stub.keys() == [METADATA]
         stub.responses[METADATA] = b"yes"
@@ -256,7 +256,7 @@ async def test_request_during_backoff_fails_at_once_with_the_last_error(
     monkeypatch.setattr(backoff, "_RECONNECT", backoff.Backoff(5.0))
     stub = Stub(is_hung=True)
     async with pool_of(stub) as pool:
-        with pytest.raises(ConnectError, match=r"protocol: no response within [\d.]+ s") as first:
+        with pytest.raises(ConnectError, match=r"connected, but no response within [\d.]+ s") as first:
             await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=1))
         before = stub.connections
         with pytest.raises(ConnectError) as second:

@@ -159,7 +159,7 @@ async def test_bootstrap_error_gives_the_reason_for_each_failed_address_on_one_l
         message = str(caught.value)
         assert "nobody.invalid:9092: name: does not resolve" in message
         assert f"{gone.address}: connect: connection refused" in message
-        assert f"{hung.address}: protocol: no response within" in message
+        assert f"{hung.address}: connected, but no response within" in message
         assert "\n" not in message
         assert [failure.step for failure in caught.value.failures] == [
             ConnectStep.NAME,

@@ -8,6 +8,7 @@ import pytest
 
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.tui.problems.descriptions import problem_title
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, counted, replica, with_isr
 from tests.tui.builders import NOW, quorum, zookeeper
 
@@ -137,3 +138,9 @@ def test_zookeeper_controllers_own_drop_counts_once_its_successor_is_elected() -
     )
 
     assert (problem.key, problem.impact.count) == ("broker-flapping:2", 4)
+
+
+@pytest.mark.parametrize(("now", "state"), [(DOWN, "down and"), (FENCED, "down and"), (HEALTHY, "up but")])
+def test_title_of_a_flapping_broker_says_whether_it_is_down_now(now: ClusterSnapshot, state: str) -> None:
+    (problem,) = after_cycles(4, DOWN).check(now, now=NOW + 10).counted_problems
+    assert problem_title(problem) == f"broker 2 is {state} keeps dropping out"

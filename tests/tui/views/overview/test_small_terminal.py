@@ -8,8 +8,15 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.events import ControllerChanged
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Controller, QuorumReplica
-from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.cluster.model import (
+    HUNG,
+    BrokerState,
+    ClusterSnapshot,
+    Controller,
+    QuorumReplica,
+    ReadFailure,
+)
+from ktui.adapters.groups.model import LagStatus, Stall
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import RatesSnapshot
@@ -219,3 +226,54 @@ async def test_exact_time_of_a_stop_is_shown_once_where_it_fits(
         clock = ui.app.state.times.clock(STOP.at)
         mark = ui.line_with("was 20")
         assert (ui.text.count(clock), mark.count(clock), "7m ago" in mark) == (count, count, True)
+
+
+async def test_hung_broker_gets_the_top_panel_with_its_evidence_although_a_group_is_stuck() -> None:
+    hung = ReadFailure(
+        HUNG, "broker 2", "h:2 accepts connections but does not respond, so it may be hung", NOW
+    )
+    stalled = part(
+        0,
+        5,
+        900,
+        status=LagStatus.STALLED,
+        behind_s=900.0,
+        member="m",
+        stall=Stall(900.0, 5.0, is_whole=True),
+    )
+    details = {"billing": detail("billing", stalled, part(1, 9, 9), part(2, 9, 9))}
+    async with console(replace(without_broker_2(kraft(TOPICS)), faults=(hung,))) as ui:
+        ui.feed.publish(groups=view(listed("billing"), details=details))
+        await ui.move(traffic())
+        await ui.until(lambda: "billing is stuck" in ui.text)
+        assert "broker 2 is down (+1 critical)" in ui.lines[0]
+        text = " ".join(below_header(ui).split())
+        facts = (
+            "Broker 2 down",
+            "blocks acks=all writes",
+            f"Next: check broker 2: {hung.reason}",
+            "billing is stuck",
+        )
+        places = [text.index(fact) for fact in facts]
+        assert places == sorted(places)
+        await ui.pilot.resize_terminal(160, 45)
+        await ui.until(lambda: "stuck on 1 of 3" in ui.text)
+
+
+async def test_topics_that_started_together_are_reported_once() -> None:
+    starts = dict.fromkeys(NAMES[:5], TrafficChange("new", NOW - 400, 0, 20))
+    async with console(combined()) as ui:
+        await ui.move(traffic().with_changes({**starts, NAMES[5]: TrafficChange("new", NOW - 100, 0, 20)}))
+        assert "5 started" in ui.line_with("Busiest topics")
+        assert "started" in ui.line_with(NAMES[5])
+        assert ui.text.count("started") == 2
+
+
+@pytest.mark.parametrize("is_down", [False, True])
+async def test_no_label_cuts_a_name_while_a_broker_is_down(is_down: bool) -> None:
+    name = "prod.finance.payments.payment-authorized.eu-west.v3"
+    snapshot = kraft([topic(name, 3), *TOPICS])
+    async with console(without_broker_2(snapshot) if is_down else snapshot) as ui:
+        await ui.move(rates({name: (5.0,) * 20}).with_changes({name: STOP._replace(kind="drop", after=5)}))
+        row = ui.lines[ui.lines.index(ui.line_with("Changed")) + 1]
+        assert (name in row, "dropped" in row) == (is_down, not is_down)
