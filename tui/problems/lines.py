@@ -229,10 +229,18 @@ def _unclean_explanation(problem: Problem) -> str:
     )
 
 
+def whole_problem_line(problem: Problem, step: Line = ()) -> Line:
+    """Return a problem's title, its whole impact and a step, for a caller that wraps the line."""
+    title = f"{SEVERITY_SIGN[problem.severity]} {problem_title(problem)}   "
+    impact = short_effect(problem.impact) + ("   " if step else "")
+    return (TextRun(title, SEVERITY_TONE[problem.severity]), TextRun(impact), *step)
+
+
 def problem_summary_lines(problems: Sequence[Problem], width: int, key: HintLookup) -> Sequence[Line]:
     """Return one aligned line per problem with its title, impact and next step.
 
-    For example: `✕ group reports is stuck    lag 2,593    W diagnose`.
+    For example: `✕ group reports is stuck    lag 2,593    W diagnose`. The impact of a failure of the cluster is
+    never truncated, so its line may need wrapping.
     """
     steps = [next_step_runs(problem, key) for problem in problems]
     step_width = max(map(cell_width, steps), default=0)
@@ -243,7 +251,9 @@ def problem_summary_lines(problems: Sequence[Problem], width: int, key: HintLook
     names = subject_names(problems)
     effect_width = max(0, width - title_width - step_width - 4)
     return [
-        (
+        whole_problem_line(problem, step)
+        if problem.is_cluster_failure and text_width(impact) > effect_width
+        else (
             TextRun(
                 fit(
                     f"{SEVERITY_SIGN[problem.severity]} {fit_problem_title(problem, title_width - 2, names)}",

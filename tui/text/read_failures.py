@@ -19,7 +19,7 @@ MAX_FAILURE_LINES: Final = 12
 _WITHHELD: Final = re.compile(r"^\w+ not sent: ")
 _STALE_ZOOKEEPER: Final = re.compile(r"its data is stale(?: \((.*)\))?$")
 _SILENCE: Final = re.compile(
-    r"(?:(?P<address>\S+:\d+): )?(?:not responding|(?:connected, but )?no response within (?P<waited>[\d.]+) s)"
+    r"(?:\S+:\d+: )?(?:not responding|(?:connected, but )?no response within (?P<waited>[\d.]+) s)"
 )
 _MAX_NAMES: Final = 3
 
@@ -59,29 +59,32 @@ def group_by_cause(faults: Sequence[ReadFailure]) -> list[list[ReadFailure]]:
     groups: dict[str, list[ReadFailure]] = {}
     for fault in faults:
         cause = _WITHHELD.sub("", fault.reason)
-        if (node := _silent_node(fault)) is not None:
-            groups.setdefault(node, []).append(fault)
+        if is_silence(fault):
+            groups.setdefault(f"silence of {fault.broker}", []).append(fault)
             continue
         is_consequence = cause != fault.reason and "ZooKeeper" in cause
         groups.setdefault(outage.reason if outage and is_consequence else cause, []).append(fault)
     return list(groups.values())
 
 
-def _silent_node(fault: ReadFailure) -> str | None:
-    """Return the broker or address that has not responded, or None if the failure has another cause."""
-    silence = _SILENCE.fullmatch(fault.reason)
-    if silence is None or fault.blocks:
-        return None
-    return silence["address"] if fault.broker is None else fault.where
+def is_silence(fault: ReadFailure) -> bool:
+    """Return whether a broker, or the cluster as a whole, has not responded to a request in time."""
+    is_kafka = fault.broker is not None or fault.where == "cluster"
+    return is_kafka and not fault.blocks and _SILENCE.fullmatch(fault.reason) is not None
 
 
-def _format_silence(node: str, faults: Sequence[ReadFailure], now: float, max_names: int) -> Line:
+def _format_silence(faults: Sequence[ReadFailure], now: float, max_names: int) -> Line:
     """Format the first sign of a hang. It names the data, because the node may still respond to other requests."""
     silences = ((fault.since, _SILENCE.fullmatch(fault.reason)) for fault in faults)
     silent_s = max(now - since + float(found["waited"] or 0) for since, found in silences if found)
-    state = f"has not responded for {age(silent_s)}" if silent_s >= 1 else "is not responding"
+    duration = f"for {age(silent_s)}" if silent_s >= 1 else "yet"
+    # A request about the whole cluster may be waiting for the controller, and not for the broker that forwards it.
+    node = "the cluster" if faults[0].broker is None else faults[0].where
     data = first_few(list(dict.fromkeys(fault.what for fault in faults)), max_names)
-    return (TextRun(f"▲ {safe(node)} {state}", Tone.WARN), TextRun(f" to requests for {safe(data)}"))
+    return (
+        TextRun(f"▲ {safe(node)} has not responded {duration}", Tone.WARN),
+        TextRun(f" to requests for {safe(data)}"),
+    )
 
 
 def is_zookeeper_outage(fault: ReadFailure) -> bool:
@@ -104,8 +107,8 @@ def _format_age(note: ReadFailure, now: float) -> Line:
 def _format_cause(faults: Sequence[ReadFailure], now: float, max_names: int) -> Line:
     """Format the failures that have one cause: the data, its location, the reason and the age."""
     first = faults[0]
-    if (node := _silent_node(first)) is not None:
-        return _format_silence(node, faults, now, max_names)
+    if is_silence(first):
+        return _format_silence(faults, now, max_names)
     if first.kind is FailureKind.WITHHELD:  # This is normal in Docker, so it is not a warning.
         return (TextRun(f"Topic configs not read: {safe(_WITHHELD.sub('', first.reason))}"),)
     if is_zookeeper_outage(first) and _STALE_ZOOKEEPER.search(first.reason):

@@ -27,7 +27,7 @@ _RULES: dict[Tone, str] = {
     Tone.KEY: "color: $text-primary; text-style: bold;",
     Tone.CURRENT: "color: $foreground; background: $primary-muted; text-style: bold;",
     Tone.PAST: "color: $text-primary 70%;",
-    Tone.STEADY: "color: $foreground 35%;",
+    Tone.STEADY: "color: $foreground 50%;",
     Tone.RULE: "color: $border-blurred;",
     Tone.NUMBER: "color: $text-warning;",
 }

@@ -6,13 +6,15 @@ import pytest
 
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.cells import sparkline_heights
+from ktui.tui.cells.lag_cells import lag_history_cell
 from ktui.tui.cells.rate_sparklines import draw, span_s
+from ktui.widgets.text.cells import Tone
 from tests.adapters.rates.arrivals import arrivals, watch
 from tests.adapters.rates.samples import Cluster, topic
 
 
 def heights(rates: RatesSnapshot, name: str = "t") -> list[int]:
-    return ["▁▂▃▄▅▆▇█·".index(bar) for bar in draw(rates, name, 15).strip()]
+    return ["▁▂▃▄▅▆▇█·".index(bar) for bar in draw(rates, name, 15).text.strip()]
 
 
 @pytest.mark.slow
@@ -34,6 +36,8 @@ def test_threefold_change_shows_at_any_rate_and_chance_does_not(rate: int) -> No
     assert min(up[-4:]) >= max(up[:9]) + 2
     assert max(down[-4:]) <= min(down[:9]) - 2
     assert max(steady) - min(steady) <= 1
+    for top in (None, 100_000.0):
+        assert [draw(rates, name, 15, top).tone for name in levels] == [Tone.ACCENT, Tone.ACCENT, Tone.STEADY]
 
 
 @pytest.mark.parametrize("seed", range(10))
@@ -71,3 +75,10 @@ def test_failover_of_eight_seconds_leaves_a_gap_wherever_it_falls(phase_s: int, 
 def test_pause_that_continues_after_a_gap_is_not_drawn_as_traffic() -> None:
     cells = (4.0, 0.0, 0.0, None, None, 0.0)
     assert sparkline_heights.heights(cells, cell_s=25.0, batch=100.0) == (4, 0, 0, None, None, 0)
+
+
+def test_lag_sparkline_is_bright_only_if_its_peaks_changed() -> None:
+    sawtooth = tuple((step, 400 * (step % 3)) for step in range(30))
+    growing = tuple((step, 40 * step) for step in range(30))
+    cells = [lag_history_cell(past, 15) for past in (sawtooth, growing)]
+    assert [cell[0].tone for cell in cells if isinstance(cell, tuple)] == [Tone.STEADY, Tone.ACCENT]

@@ -34,9 +34,9 @@ def test_requests_that_wait_for_one_broker_share_a_line_in_plain_words() -> None
     failures = (
         ReadFailure("throughput", "broker 2", "h:9092: not responding", NOW),
         ReadFailure("log dirs", "broker 2", "h:9092: connected, but no response within 2 s", NOW - 1),
-        ReadFailure("throughput", "broker 3", "h:9093: not responding", NOW),
+        ReadFailure("reassignments", "cluster", "h:9093: not responding", NOW),
     )
     assert list(map(plain, read_failure_lines(failures, NOW))) == [
         "▲ broker 2 has not responded for 3s to requests for throughput, log dirs",
-        "▲ broker 3 is not responding to requests for throughput",
+        "▲ the cluster has not responded yet to requests for reassignments",
     ]

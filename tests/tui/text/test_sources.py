@@ -6,6 +6,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.views.overview.broker_panel import broker_panel
 from ktui.tui.views.overview.facts import OverviewFacts
+from ktui.tui.views.overview.view import OverviewView
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, small
 
@@ -16,6 +17,9 @@ POLLING_FALLBACK = "Source      broker polling (the metadata log cannot be read)
 def lines_of(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> set[str]:
     printed = set(status_lines(snapshot, limit=1, is_replay=is_replay))
     lines = {line.removeprefix("Source      ") for line in printed if "Source " in line}
+    if FOLLOWED in printed:  # The Overview leaves the permission to its help.
+        lines = {"the metadata log"}
+        assert "ClusterAction" in dict(OverviewView.ABOUT.words)["Metadata log"]
     panel = broker_panel(OverviewFacts(snapshot, NOW, is_replay=is_replay), 60, 20)
     shown = (plain(row.line) for row in panel.rows)
     assert {line.removeprefix("Source  ") for line in shown if line.startswith("Source")} == lines

@@ -18,6 +18,7 @@ from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.themes.palettes import OWN_THEMES, resolve_appearance
 from ktui.tui.themes.saved_theme import save_theme
 from ktui.tui.themes.textual_themes import adapt_textual_theme
+from ktui.widgets.text.cells import Tone
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 
@@ -183,3 +184,16 @@ async def test_theme_chosen_in_the_console_is_remembered_unless_the_config_file_
 def test_a_saved_theme_that_no_longer_exists_is_ignored() -> None:
     assert save_theme("pink")
     assert resolve_appearance(Config()).theme is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("theme", OWN_THEMES)
+async def test_steady_sparkline_is_visible_but_dimmer_than_one_that_changed(theme: str) -> None:
+    async with console(small(), appearance=ConsoleAppearance(theme)) as shown:
+        steady, changed = (shown.app.header._tones[tone] for tone in (Tone.STEADY, Tone.ACCENT))
+    if OWN_THEMES[theme].ansi:
+        assert (bool(steady.dim), bool(changed.dim)) == (True, False)
+        return
+    page = variables(theme)["background"]
+    dim, bright = (contrast(each.color.get_truecolor().hex, page) for each in (steady, changed) if each.color)
+    assert 3 <= dim <= bright / 1.5

@@ -20,16 +20,14 @@ from ktui.tui.problems.descriptions import (
     SEVERITY_TONE,
     describe_effect,
     next_step,
-    problem_title,
 )
 from ktui.tui.problems.fitted_title import fit_problem_title
 from ktui.tui.problems.lines import (
     impact_lines,
     next_step_line,
-    next_step_runs,
     problem_summary_lines,
     recovery_list_line,
-    short_effect,
+    whole_problem_line,
 )
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.problems.stopped_groups import stopped_groups_notice
@@ -40,7 +38,7 @@ from ktui.tui.text.verdict import OK_SYMBOL
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
-from ktui.widgets.text.cells import Line, TextRun, Tone, plain
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import ELLIPSIS, cell_width, text_width, wrap_line
 from ktui.widgets.text.names_in_text import shorten_names
 
@@ -105,7 +103,7 @@ def _essential_rows(
     nodes = [problem for problem in facts.problems.counted_problems[1:] if problem.key in fixed][
         :_MAX_NODE_ROWS
     ]
-    node_rows = (row for node in nodes for row in _failure_rows(node, width))
+    node_rows = (row for node in nodes for row in _problem_rows(node, whole_problem_line(node), width))
     return (*impact, *node_rows, PanelRow(recovery)), nodes
 
 
@@ -119,11 +117,7 @@ def _evidence_to_check(problem: Problem, among: Sequence[Problem]) -> str | None
     return safe(problem.reason) if is_only_step and is_check and is_about_broker and problem.reason else None
 
 
-def _failure_rows(problem: Problem, width: int, step: Line = ()) -> Iterator[PanelRow]:
-    """Yield the rows of a failure of the cluster, with its whole impact."""
-    title = f"{SEVERITY_SIGN[problem.severity]} {problem_title(problem)}   "
-    impact = short_effect(problem.impact) + ("   " if step else "")
-    line = (TextRun(title, SEVERITY_TONE[problem.severity]), TextRun(impact), *step)
+def _problem_rows(problem: Problem, line: Line, width: int) -> Iterator[PanelRow]:
     return _wrapped_rows(line, width, RowLink(problem_location(problem), problem.key))
 
 
@@ -201,10 +195,7 @@ def _other_problem_rows(facts: OverviewFacts, others: Sequence[Problem], width: 
     """Yield a row for each of the next problems, and one that counts those that do not fit."""
     shown = others if len(others) <= MAX_OTHER_PROBLEMS else others[: MAX_OTHER_PROBLEMS - 1]
     for problem, line in zip(shown, problem_summary_lines(shown, width, facts.hint), strict=True):
-        if problem.is_cluster_failure and short_effect(problem.impact) not in plain(line):
-            yield from _failure_rows(problem, width, next_step_runs(problem, facts.hint))
-        else:
-            yield PanelRow(line, RowLink(problem_location(problem), problem.key))
+        yield from _problem_rows(problem, line, width)
     if omitted := len(others) - len(shown):
         more = TextRun(f" shows {counted(omitted, 'more problem')}", Tone.MUTED)
         yield PanelRow((TextRun(facts.key("problems"), Tone.KEY), more), RowLink(PROBLEMS, "more"))

@@ -25,7 +25,7 @@ from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
-from ktui.tui.text.read_failures import group_by_cause, is_zookeeper_outage
+from ktui.tui.text.read_failures import group_by_cause, is_silence, is_zookeeper_outage
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
@@ -117,7 +117,10 @@ class OverviewView(View):
         problems = self.state.problems
         down = problems.of(ProblemKind.BROKER_MISSING, ProblemKind.BROKER_NOT_RESPONDING)
         brokers = {problem.subject.broker for problem in down} - {None}
-        groups = group_by_cause([fault for fault in super().faults() if fault.broker not in brokers])
+        faults = [fault for fault in super().faults() if fault.broker not in brokers]
+        if brokers:
+            faults = [fault for fault in faults if fault.broker is not None or not is_silence(fault)]
+        groups = group_by_cause(faults)
         if problems.of(ProblemKind.ZOOKEEPER_UNREACHABLE):
             groups = [group for group in groups if not any(map(is_zookeeper_outage, group))]
         return [fault for group in groups for fault in group]

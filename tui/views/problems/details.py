@@ -76,7 +76,7 @@ def detail_lines(
             TextRun(f"Causes {counted(len(caused), 'other problem')}", Tone.MUTED),
         )
         for line in problem_summary_lines(caused[:MAX_CAUSED_PROBLEMS], text_width, key):
-            yield (_INDENT, *line)
+            yield from _wrap_and_indent(line, text_width)
     yield ()
     yield from _wrap_and_indent(
         next_step_line(problem, snapshot, key, text_width, problems.problems), text_width
