@@ -178,7 +178,8 @@ async def test_problems_screen_reopens_on_its_first_tab() -> None:
     async with console(kraft([topic("a", [partition(0, (1, 3))])], brokers=brokers)) as ui:
         await ui.press("5", "tab", "tab")
         assert "none" not in ui.lines[2]
-        assert ui.lines[2].split()[-6:] == ["all", "1", "by", "topic", "[by", "partition]"]
+        assert ui.lines[2].split()[-6:] == ["all", "2", "by", "topic", "[by", "partition]"]
         await ui.press("1", "5")
         await ui.until(lambda: "broker 2 is not responding" in "\n".join(ui.lines[3:]))
-        assert "[all 1]" in ui.lines[2]
+        assert "[all 2]" in ui.lines[2]
+        assert ui.lines[2].startswith("1 problem, 1 note")
