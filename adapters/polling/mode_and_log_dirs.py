@@ -53,7 +53,8 @@ _MAX_CONCURRENT_CONNECTS: Final = 64
 """The number of brokers that a command connects to at the same time. Logins have a lower limit of their own."""
 _MAX_VERIFIED_BROKERS: Final = 12
 
-OnSizes = Callable[[int, Mapping[str, Mapping[int, int]], float], Awaitable[None]]
+_ReplicaSizes = Mapping[str, Mapping[int, int]]
+OnSizes = Callable[[int, _ReplicaSizes, float], Awaitable[None]]
 """A callback that takes a broker ID, its replica sizes by topic and partition, and their `time.monotonic()`."""
 
 
@@ -346,6 +347,7 @@ class LogDirsPoller(EachBrokerPoller):
         self._on_sizes = on_sizes
         self._bytes: dict[int, int] = {}
         """The size of each broker's last response."""
+        self._sizes: dict[int, _ReplicaSizes] = {}
 
     def full_period_s(self) -> float:
         """Return the interval between polls of all brokers, which grows with the size of their responses."""
@@ -357,6 +359,7 @@ class LogDirsPoller(EachBrokerPoller):
         await self.state.is_oriented.wait()
         brokers = self.state.up
         self._bytes = {broker: self._bytes.get(broker, 0) for broker in brokers}
+        self._sizes = {broker: self._sizes.get(broker, {}) for broker in brokers}
         await self.poll_due_brokers()
 
     async def poll_broker(self, broker: int) -> None:
@@ -371,9 +374,20 @@ class LogDirsPoller(EachBrokerPoller):
             raise
         self.state.may_see_disks = True
         self._bytes[broker] = response.answer_bytes
-        self.state.on_disk[broker] = response.replica_bytes.keys()
-        self.state.emit(
-            LogDirsObserved(self.state.stamp(), broker, response.directories, response.replica_bytes)
-        )
+        sizes = self._sizes[broker] = _share_unchanged(response.replica_bytes, self._sizes.get(broker, {}))
+        self.state.on_disk[broker] = sizes.keys()
+        self.state.emit(LogDirsObserved(self.state.stamp(), broker, response.directories, sizes))
         if self._on_sizes is not None:
-            await self._on_sizes(broker, response.replica_bytes, timing.at)
+            await self._on_sizes(broker, sizes, timing.at)
+
+
+def _share_unchanged(sizes: _ReplicaSizes, before: _ReplicaSizes) -> _ReplicaSizes:
+    """Return `sizes`, made of the objects in `before` wherever they are equal.
+
+    Snapshots keep the earlier report, and a second copy takes 45 MB with 200,000 partitions.
+    """
+    if not before:
+        return sizes
+    if sizes == before:
+        return before
+    return {name: before[name] if before.get(name) == new else new for name, new in sizes.items()}

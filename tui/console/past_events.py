@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from concurrent.futures import Future
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.past.model import Past, PastQuery
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
@@ -77,7 +78,7 @@ class PastEvents:
             if snapshot.is_loaded and (snapshot.mode is not Mode.UNKNOWN or snapshot.is_compatible_server):
                 self._query = PastQuery(since, screen=self._feed.screen)
                 self._cluster_id = snapshot.cluster_id
-                self._first = snapshot
+                self._first = replace(snapshot, sizes=DiskSizes())  # They are large, and soon outdated.
         elif self._query.cancelled.is_set():
             return False
         elif self._cluster_id is not None and snapshot.cluster_id not in (None, self._cluster_id):

@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
 from ktui.adapters.past import sources
 from ktui.adapters.past.model import Past, PastSource
 from ktui.adapters.rates.change_rule import TrafficChange
@@ -133,6 +133,24 @@ async def test_leader_epochs_are_read_only_once_events_is_opened(monkeypatch: py
         assert "--live-log" in running.text
         await running.pass_time(1)
     assert calls == ["past", "hint"]
+
+
+@pytest.mark.slow
+async def test_snapshot_that_waits_for_the_hint_keeps_no_replica_sizes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    snapshot = replace(small(), sizes=DiskSizes(1, replicas={1: {"orders": {0: 5}}}))
+    kept: list[ClusterSnapshot] = []
+
+    async def with_epoch_hint(past: Past, _: object, first: ClusterSnapshot) -> Past:
+        kept.append(first)
+        return past
+
+    async with opened(monkeypatch, replace(QUIET, source=None), [], snapshot) as running:
+        monkeypatch.setattr(sources, "with_epoch_hint", with_epoch_hint)
+        await running.press("7")
+        await tick_until_loaded(running)
+    assert [(first.topics, first.sizes.replicas) for first in kept] == [(snapshot.topics, {})]
 
 
 @pytest.mark.slow
