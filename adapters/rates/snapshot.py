@@ -212,9 +212,8 @@ class RatesSnapshot:
             rate = (
                 series.topics.measured_rate(key) if isinstance(key, str) else series.totals.measured_rate(key)
             )
-        if not (
-            messages or rate
-        ):  # The last interval of the log sizes can include records from before a pause.
+        # The last interval of the log sizes can include records from before a pause.
+        if not (messages or rate):
             return BytesRate(0.0, RateMethod.LOG_GROWTH)
         if series is None:
             size = self.record_sizes.get(key) if isinstance(key, str) else self.total_record_sizes.get(key)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from math import nan
+from math import inf, nan
 from typing import Final, NamedTuple
 
 from ktui.adapters.rates.chance import are_apart
@@ -19,6 +19,8 @@ MIN_INTERVAL_S: Final = 5.0
 _STEADY_FACTOR: Final = 1.1
 _SUSPECT_FACTOR: Final = 1.15
 _MIN_SUSPECT_RECORDS: Final = 20
+_SMALL_SEGMENT_INTERVALS: Final = 4
+"""Segments that hold at most this many intervals' records may be deleted without shrinking the log."""
 _FULL_SEGMENT_BYTES: Final = 50_000_000
 """The smallest common `segment.bytes`, that of Kafka Streams' repartition topics."""
 
@@ -35,9 +37,9 @@ class LogGrowth:
 
     __slots__ = (
         "_brokers",
-        "_has_shrunk",
         "_is_estimated",
         "_is_steady",
+        "_least_shrinkage",
         "_offsets",
         "_record_bytes",
         "_records_per_s",
@@ -51,7 +53,8 @@ class LogGrowth:
         self.rates = array("d")
         """The bytes per second in the last interval, or NaN."""
         self._is_estimated = bytearray()
-        self._has_shrunk = False
+        self._least_shrinkage = inf
+        """The fewest bytes by which any of the logs has shrunk in an interval."""
         self._brokers = array("i")
         self._sizes = array("q")
         self._offsets = array("d")
@@ -113,11 +116,11 @@ class LogGrowth:
             if since != NEVER:
                 records = offset - self._offsets[index]
                 grown = size - self._sizes[index] if self._brokers[index] == broker else nan
-                self._has_shrunk |= grown < 0
+                if grown < 0:
+                    self._least_shrinkage = min(self._least_shrinkage, -grown)
                 if self._hides_deletion(track, index, grown, records):
-                    self._is_steady[index] = (
-                        False  # If the next interval agrees, the records have become smaller.
-                    )
+                    # If the next interval agrees, the records have become smaller.
+                    self._is_steady[index] = False
                     grown = nan
                 self.rates[index] = self._received(index, grown, records, topic_record_bytes) / (at - since)
                 self._records_per_s[index] = records / (at - since)
@@ -145,10 +148,12 @@ class LogGrowth:
         """Return whether a log of evenly sized records grew too little, and a deletion could be the reason.
 
         A segment usually holds far more than one interval's records, so that its deletion shrinks the log.
+        Small segments show in small shrinkages, or in a size that stays close to `retention.bytes`.
         """
         expected = records * self._record_bytes[index]
         limit = track.settings.retention_bytes
-        is_full = limit is not None and 0 <= limit <= self._sizes[index] + expected
-        is_plausible = self._has_shrunk or is_full or expected - grown >= _FULL_SEGMENT_BYTES
+        from_limit = inf if limit is None or limit < 0 else abs(self._sizes[index] - limit)
+        has_small_segments = min(self._least_shrinkage, from_limit) <= _SMALL_SEGMENT_INTERVALS * expected
+        is_plausible = has_small_segments or expected - grown >= _FULL_SEGMENT_BYTES
         is_telling = bool(self._is_steady[index]) and records >= _MIN_SUSPECT_RECORDS
         return is_plausible and is_telling and 0 <= _SUSPECT_FACTOR * grown < expected

@@ -26,10 +26,10 @@ class Logs(Cluster):
             self.tick(self.ends)
             broker = {1: 1, 11: 2, 21: 3}.get(self.number % 30)
             if broker and broker not in self.silent:
-                self.read_sizes(broker, self._replica_sizes(broker))
+                self.read_sizes(broker, self.replica_sizes(broker))
         return self.view
 
-    def _replica_sizes(self, broker: int) -> Mapping[str, Mapping[int, int]]:
+    def replica_sizes(self, broker: int) -> Mapping[str, Mapping[int, int]]:
         """Return sizes that differ between brokers, as they do once replicas have deleted different segments."""
         return {
             name: {index: size + broker * 10**8 for index, size in enumerate(sizes)}

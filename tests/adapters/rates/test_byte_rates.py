@@ -17,6 +17,12 @@ from tests.adapters.rates.samples import topic
 pytestmark = pytest.mark.slow
 
 
+def limit_size(logs: Logs, excess: int) -> None:
+    """Set `retention.bytes` to `excess` bytes below the size of the log on broker 1."""
+    settings = TopicSettings(retention_bytes=logs.replica_sizes(1)["t"][0] - excess)
+    logs.tracks["t"].update_metadata(replace(topic("t"), settings=settings))
+
+
 def test_brokers_and_topics_add_up_to_the_cluster_with_rare_large_records() -> None:
     logs = Logs(clicks=(1, 2, 3), images=(1,), idle=(2,))
     for _ in range(60):
@@ -48,7 +54,7 @@ def test_tenfold_record_size_shows_within_two_intervals_and_leaves_the_past_alon
 def test_intervals_with_a_deleted_segment_are_estimated() -> None:
     logs = Logs(t=(1,))
     logs.run(100, t=(10, 100))
-    for deleted in (900_000, 20_000):  # The log shrinks, and later grows despite a deletion.
+    for deleted in (900_000, 40_000, 20_000):  # The log shrinks twice, and then grows despite a deletion.
         logs.sizes["t"][0] -= deleted
         assert logs.run(30, t=(10, 100)).bytes_per_s("t") == (pytest.approx(1_000), RateMethod.RECORD_SIZE)
         assert logs.run(30, t=(10, 100)).bytes_per_s("t") == (pytest.approx(1_000), RateMethod.LOG_GROWTH)
@@ -57,8 +63,8 @@ def test_intervals_with_a_deleted_segment_are_estimated() -> None:
 
 def test_first_deletion_is_estimated_although_the_log_grew_if_it_is_at_its_size_limit() -> None:
     logs = Logs(t=(1,))
-    logs.tracks["t"].update_metadata(replace(topic("t"), settings=TopicSettings(retention_bytes=10**6)))
     logs.run(100, t=(10, 100))
+    limit_size(logs, excess=15_000)
     logs.sizes["t"][0] -= 20_000
     assert logs.run(30, t=(10, 100)).bytes_per_s("t") == (pytest.approx(1_000), RateMethod.RECORD_SIZE)
 
@@ -67,6 +73,22 @@ def test_smaller_records_are_not_taken_for_a_deletion_in_a_log_that_never_shrank
     logs = Logs(t=(1,))
     logs.run(121, t=(10, 1_000))
     assert logs.run(31, t=(10, 100)).bytes_per_s("t") == (pytest.approx(1_000), RateMethod.LOG_GROWTH)
+
+
+@pytest.mark.parametrize("has_size_limit", [False, True])
+def test_pause_in_large_records_is_not_taken_for_the_deletion_of_a_large_segment(
+    has_size_limit: bool,
+) -> None:
+    logs = Logs(t=(1,))
+    logs.run(61, t=(10, 100))
+    logs.sizes["t"][0] -= 50_000_000
+    logs.run(30, t=(10, 100))
+    if has_size_limit:
+        limit_size(logs, excess=20_000_000)
+    for large_records in (1, 1, 0):
+        logs.sizes["t"][0] += large_records * 150_000
+        logs.run(30, t=(10, 100))
+    assert logs.run(1, t=(10, 100)).bytes_per_s("t") == (pytest.approx(1_000), RateMethod.LOG_GROWTH)
 
 
 @pytest.mark.parametrize("leader", [2, 3])
