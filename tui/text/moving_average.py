@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from operator import itemgetter
 from typing import Final
 
 from ktui.adapters.rates.snapshot import RatePoint
@@ -14,8 +15,13 @@ _SLACK_S: Final = 0.5
 """Ticks are not exactly a second apart, and the window must hold the same number of them each time."""
 
 
-def moving_average(points: Iterable[RatePoint]) -> Iterator[RatePoint]:
-    """Yield the mean of the last ten seconds at each point. Gaps stay gaps, and lower bounds are averaged apart."""
+def moving_average(points: Sequence[RatePoint]) -> Sequence[RatePoint]:
+    """Return the mean of the last ten seconds at each point. Gaps stay gaps, and lower bounds are averaged apart."""
+    # An idle console asks every second.
+    return tuple(_means(points)) if any(map(itemgetter(1), points)) else points
+
+
+def _means(points: Iterable[RatePoint]) -> Iterator[RatePoint]:
     times: deque[float] = deque()
     values: deque[float] = deque()
     for at, value in points:

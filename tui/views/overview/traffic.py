@@ -62,9 +62,7 @@ def message_rate_history(rates: RatesSnapshot, before: Points) -> Points:
     While both they and the previous points (`before`) are all zero, return those, so that nothing is redrawn.
     """
     span = chart_span_s(rates)
-    points = backfilled_history(
-        rates, APPLICATIONS, tuple(moving_average(application_history(rates, span))), span
-    )
+    points = backfilled_history(rates, APPLICATIONS, moving_average(application_history(rates, span)), span)
     return before if before and all(value == 0.0 for _, value in (*before, *points)) else points
 
 
