@@ -157,7 +157,7 @@ def chart_data(
 def named_series_keys(query: ChartQuery, rates: RatesSnapshot) -> Sequence[RateKey]:
     """Return the keys of the subject's own series, or the busiest of them if there are too many to draw."""
     keys = _main_series_keys(query.subject)
-    return keys if len(keys) <= MAX_NAMED_SERIES else _busiest_keys(keys, rates, query.span, MAX_NAMED_SERIES)
+    return keys if len(keys) <= MAX_NAMED_SERIES else _busiest_keys(keys, rates, query, MAX_NAMED_SERIES)
 
 
 def _main_series_keys(subject: ChartSubject) -> tuple[RateKey, ...]:
@@ -173,31 +173,31 @@ def breakdown_keys(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSna
     Partitions have only five minutes of history, and only in messages.
     """
     subject = query.subject
-    span = query.span
-    has_partitions = span is SPANS[0] and query.measure is ThroughputMeasure.MESSAGES
+    has_partitions = query.span is SPANS[0] and query.measure is ThroughputMeasure.MESSAGES
     if query.breakdown is not None:
         return query.breakdown if subject is None or has_partitions else ()
     if subject is None:
-        return _busiest_keys((broker.id for broker in snapshot.brokers), rates, span)
+        return _busiest_keys((broker.id for broker in snapshot.brokers), rates, query)
     keys = parse_chart_subject(subject)
     topic = snapshot.topics.get(keys[0]) if len(keys) == 1 and isinstance(keys[0], str) else None
     if topic is None or topic.partition_count < 2 or not has_partitions:
         return ()
-    return _busiest_keys(((topic.name, index) for index in range(topic.partition_count)), rates, span)
+    return _busiest_keys(((topic.name, index) for index in range(topic.partition_count)), rates, query)
 
 
 def _busiest_keys(
-    keys: Iterable[RateKey], rates: RatesSnapshot, span: ChartSpan, limit: int = MAX_BREAKDOWN_SERIES
+    keys: Iterable[RateKey], rates: RatesSnapshot, query: ChartQuery, limit: int = MAX_BREAKDOWN_SERIES
 ) -> list[RateKey]:
-    """Return the keys with the highest average rate, in their original order.
+    """Return the keys with the highest average rate in the chart's measure, in their original order.
 
     The average covers the whole span, so that lines do not keep appearing and disappearing.
     """
+    drawn = rates.in_bytes if query.measure is ThroughputMeasure.BYTES else rates
     ranked: list[tuple[float, int, RateKey]] = []
     for index, key in enumerate(keys):
         values = [
             point.value
-            for point in rates.with_lower_bounds.history(key, span.seconds)
+            for point in drawn.with_lower_bounds.history(key, query.span.seconds)
             if point.value is not None
         ]
         if values:

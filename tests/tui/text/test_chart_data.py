@@ -87,6 +87,19 @@ def test_a_byte_chart_keeps_the_past_when_the_record_size_changes() -> None:
     assert step_mean(series, series.times[0] + 1, 5) == 1_000
 
 
+@pytest.mark.slow
+def test_a_byte_chart_of_many_topics_shows_those_with_the_most_bytes() -> None:
+    traffic = {f"events{number}": (50, 10) for number in range(8)} | {"images": (1, 60_000)}
+    view = Logs(**dict.fromkeys(traffic, (1,))).run(75, **traffic)
+
+    def drawn(measure: ThroughputMeasure) -> list[str]:
+        query = ChartQuery(" ".join(traffic), measure)
+        return [series.name for series in chart_data(query, view, small(), view.at).series]
+
+    assert "images" in drawn(ThroughputMeasure.BYTES)
+    assert "images" not in drawn(ThroughputMeasure.MESSAGES)
+
+
 def test_a_byte_chart_of_an_older_recording_is_empty() -> None:
     data = chart_data(ChartQuery("payments", ThroughputMeasure.BYTES), busy(), small(), NOW)
     assert (data.series[0].values, data.empty_text) == ((), "This recording has no history of byte rates.")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from textual.widget import Widget
@@ -14,7 +15,13 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.rates.keys import RateKey
 from ktui.adapters.rates.past.model import PastTraffic, step_boundaries
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.chart_data import ChartQuery, ChartSpan, named_series_keys, subject_topics
+from ktui.tui.text.chart_data import (
+    ChartQuery,
+    ChartSpan,
+    ThroughputMeasure,
+    named_series_keys,
+    subject_topics,
+)
 
 if TYPE_CHECKING:
     from ktui.adapters.rates.past.history import TrafficQuery
@@ -44,7 +51,7 @@ class ChartPast:
             return
         self.traffic = PastTraffic(progress=0.0)
         self._wanted = wanted
-        keys = named_series_keys(query, state.rates)
+        keys = named_series_keys(replace(query, measure=ThroughputMeasure.MESSAGES), state.rates)
         now_ms = state.clock_ms()
         loop = asyncio.get_running_loop()
 
