@@ -6,6 +6,7 @@ from typing import Final
 
 from ktui.adapters.cluster.partition_states import State, TopicSummary, partition_state, summarize_topic
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.problems.spare_replicas import has_no_spare_replica
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.widgets.text.cells import TextRun, Tone
@@ -23,6 +24,8 @@ STATE_TEXTS: Final = {
     State.REASSIGNING: TextRun("reassigning", Tone.MUTED),
     State.OK: TextRun("ok", Tone.MUTED),
 }
+NO_SPARE_LABEL: Final = "no spare"
+_SINGLE_REPLICA_LABEL: Final = "RF 1"
 _UNCOUNTED: Final = (State.DELETING, State.ISR_UNKNOWN, State.OK)
 
 
@@ -34,6 +37,14 @@ def partition_state_text(topic: Topic, partition: Partition, stalls: Stalls | No
 def topic_state_text(topic: Topic, stalls: Stalls | None) -> TextRun:
     """Format a topic's worst state with the number of partitions in it, such as `3 at min ISR`."""
     return summary_text(summarize_topic(topic, stalls))
+
+
+def topic_health_text(topic: Topic, stalls: Stalls | None, *, has_more_brokers: bool) -> TextRun:
+    """Format a topic's worst state. In place of `ok`, say so if one failed broker would block its writes."""
+    state = topic_state_text(topic, stalls)
+    if has_more_brokers and state == STATE_TEXTS[State.OK] and has_no_spare_replica(topic):
+        return TextRun(_SINGLE_REPLICA_LABEL if topic.replication_factor == 1 else NO_SPARE_LABEL)
+    return state
 
 
 def summary_text(summary: TopicSummary) -> TextRun:

@@ -18,7 +18,7 @@ from ktui.tui.cli.cluster.partition_table import format_broker_ids, format_leade
 from ktui.tui.cli.reports.report import Column
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN, number, rate, size, size_with_unit, topic_id
-from ktui.tui.text.partition_states import partition_state_text, topic_state_text
+from ktui.tui.text.partition_states import partition_state_text, topic_health_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topic.deletion_status import describe_deletion
 from ktui.widgets.text.cells import TextRun, Tone, plain
@@ -159,5 +159,5 @@ def _health_label(topic: Topic, snapshot: ClusterSnapshot, stalls: Stalls | None
     return (
         TextRun(describe_deletion(topic, snapshot), Tone.WARN)
         if topic.is_deleting
-        else topic_state_text(topic, stalls)
+        else topic_health_text(topic, stalls, has_more_brokers=len(snapshot.brokers) > 1)
     )

@@ -30,7 +30,7 @@ from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import OrderedTopics, SortKey, health_sort_key, sort_topics
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, rate, size
-from ktui.tui.text.partition_states import summary_text, topic_state_text
+from ktui.tui.text.partition_states import NO_SPARE_LABEL, summary_text, topic_health_text
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.stale_figures import marked_if_stale
@@ -46,13 +46,10 @@ from ktui.widgets.tables.rows import Row, cells_in_order
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, as_line, line
 
 MIN_NAME_WIDTH: Final = 18
-SINGLE_REPLICA_LABEL: Final = "RF 1"
 LAST_WRITE_COLUMN: Final = "written"
 """The key of the last write column. Last writes are requested for all visible rows only while it is shown."""
-_NO_SPARE: Final = "no spare"
 _MAX_HEALTH_WIDTH: Final = len("1 under-replicated")
 _NO_SPARE_LABELS: Final[WeakKeyDictionary[TopicChunk, bool]] = WeakKeyDictionary()
-_OK: Final = TextRun("ok", Tone.MUTED)
 _RECORD_SIZE: Final = ColumnSpec(
     "record", "PER RECORD", 10, Align.RIGHT, rank=1, is_sortable=False, unit="bytes"
 )
@@ -74,7 +71,9 @@ class TopicColumnWidths(NamedTuple):
         has_label = len(snapshot.brokers) > 1 and any(map(_has_no_spare_label, chunks))
         return TopicColumnWidths(
             max([8, *(chunk.longest_name for chunk in chunks)]),
-            len(_NO_SPARE if has_label else "HEALTH") if are_all_ok(snapshot) else _unhealthy_width(snapshot),
+            len(NO_SPARE_LABEL if has_label else "HEALTH")
+            if are_all_ok(snapshot)
+            else _unhealthy_width(snapshot),
             max(6, len(missing_value_text(snapshot, LOG_DIRECTORIES))),
         )
 
@@ -97,7 +96,7 @@ def _unhealthy_width(snapshot: ClusterSnapshot) -> int:
         State.DELETING: len(snapshot.topics.deleting),
     }
     texts = [summary_text(TopicSummary(state, count)).text for state, count in counts.items() if count]
-    return min(_MAX_HEALTH_WIDTH, max(map(len, [_NO_SPARE, *texts])))
+    return min(_MAX_HEALTH_WIDTH, max(map(len, [NO_SPARE_LABEL, *texts])))
 
 
 def _has_no_spare_label(chunk: TopicChunk) -> bool:
@@ -117,7 +116,7 @@ def columns(
     spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS, *, shows_bytes: bool = False
 ) -> tuple[ColumnSpec, ...]:
     """Return the columns of the topic table, each no wider than its contents need."""
-    is_health_wide = held.health > len(_NO_SPARE)
+    is_health_wide = held.health > len(NO_SPARE_LABEL)
     # What the states leave of their greatest width goes to the names, not to further columns.
     saved = _MAX_HEALTH_WIDTH - held.health if is_health_wide else 0
     return (
@@ -279,18 +278,15 @@ def topic_row(topic: Topic, context: TopicRowContext) -> Row:
     shown_rates = context.rates.ordered_by or context.rates.rates
     bytes_on_disk = context.sizes.get(topic.name)
     partitions, replication_factor, min_isr, retention_cell = _fixed_cells(topic)
-    health = topic_state_text(topic, context.stalls)
+    health = topic_health_text(topic, context.stalls, has_more_brokers=context.has_more_brokers)
     if context.mutes_risks and health.tone is Tone.WARN and not topic.is_deleting:
         health = muted(health)
-    if context.has_more_brokers and has_no_spare_replica(topic):
-        label = SINGLE_REPLICA_LABEL if topic.replication_factor == 1 else _NO_SPARE
-        if context.has_single_replica_warning(topic.name):  # In front, so that the digits stay aligned.
-            fewest = topic.replication_factor
-            more = (
-                "+" if (counts := topic.replica_counts) and counts.is_mixed else ""
-            )  # A range does not fit.
-            replication_factor = TextRun(f"▲{number(fewest)}{more}", Tone.WARN, value=fewest)
-        health = TextRun(label) if health == _OK else health
+    is_fragile = context.has_more_brokers and has_no_spare_replica(topic)
+    if is_fragile and context.has_single_replica_warning(topic.name):
+        fewest = topic.replication_factor
+        more = "+" if (counts := topic.replica_counts) and counts.is_mixed else ""  # A range does not fit.
+        # The sign is in front, so that the digits stay aligned.
+        replication_factor = TextRun(f"▲{number(fewest)}{more}", Tone.WARN, value=fewest)
     cells: dict[str, Cell] = {
         "name": line(TextRun(safe(topic.name), value=topic.name), *_name_suffixes(topic, context)),
         "partitions": partitions,

@@ -8,6 +8,7 @@ from ktui.adapters.cluster.topics import TopicMap, TopicSettings
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.cli.topics.text import list_columns
 from ktui.tui.lists.ordering import have_same_names
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import sort_topics
@@ -186,3 +187,11 @@ def test_deleted_row_follows_a_new_column(monkeypatch: pytest.MonkeyPatch, posit
     monkeypatch.setattr(rows, "COLUMNS", columns)
     cells = zip(columns, map(plain, rows.deleted_topic_row("orders").cells), strict=True)
     assert {column.key: text for column, text in cells if text} == {"name": "orders", "health": " deleted"}
+
+
+@pytest.mark.parametrize(("brokers", "label"), [((1,), "RF 1"), ((1, 2), "no spare"), ((1, 2, 3), "ok")])
+def test_topic_list_has_the_health_of_the_screen(brokers: tuple[int, ...], label: str) -> None:
+    orders = topic("orders", 1, brokers=brokers, settings=replace(SETTINGS, min_isr=min(2, len(brokers))))
+    snapshot = kraft([orders])
+    context = rows.TopicRowContext.from_snapshot(snapshot, ProblemsSnapshot())
+    assert texts(orders, context)[4].strip() == list_columns(snapshot, None)[-1].text(orders).text == label
