@@ -246,8 +246,11 @@ def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     if readers is None:
         yield f"{CONSUMERS_UNKNOWN}: a broker did not respond, or a coordinator is offline or loading."
         return
-    if active := [_describe_group(reader) for reader in readers if reader.is_active]:
-        yield f"{CONSUMED_BY} {first_few(active, _MAX_NAMED_GROUPS)}."
+    active = [reader for reader in readers if reader.is_active]
+    if consuming := [_describe_group(reader) for reader in active if reader.members]:
+        yield f"{CONSUMED_BY} {first_few(consuming, _MAX_NAMED_GROUPS)}."
+    if committing := [_describe_group(reader) for reader in active if not reader.members]:
+        yield f"Groups without members that may still be consuming: {first_few(committing, _MAX_NAMED_GROUPS)}."
     stopped = sorted((one for one in readers if not one.is_active), key=lambda one: -(one.lag or 0))
     if lagging := [f"{one.group} (lag {_format_lag(one)})" for one in stopped if one.lag]:
         subject = "Other groups" if active else "Groups"
@@ -264,10 +267,10 @@ def _format_lag(reader: ReadingGroup) -> str:
 
 
 def _describe_group(reader: ReadingGroup) -> str:
-    """Return a group's name with its member count and lag."""
+    """Return a group's name with its lag, and its member count or recent commit."""
     lag = "" if reader.lag is None else f", lag {_format_lag(reader)}"
     if isinstance(reader.commit_age_s, float):
-        return f"{reader.group} (no members, but {format_commit_age(reader.commit_age_s)}{lag})"
+        return f"{reader.group} ({format_commit_age(reader.commit_age_s)}{lag})"
     return f"{reader.group} ({counted(reader.members, 'member')}{lag})"
 
 

@@ -496,3 +496,11 @@ async def test_rejection_blames_the_members_only_if_the_group_is_active(stage: S
     stage.cluster.reject_next(API[type(change)], code)
     blame = "consuming orders." if isinstance(change, DeleteGroupOffsets) else "now has active members"
     assert (blame in await stage.refused(change)) == (code == ErrorCode.NON_EMPTY_GROUP)
+
+
+def test_group_without_members_is_not_said_to_consume_the_topic() -> None:
+    readers = [ReadingGroup("billing", 1, 13), ReadingGroup("batch", 0, 2, commit_age_s=5.0)]
+    assert list(consumer_warnings(readers)) == [
+        "This topic is being consumed by billing (1 member, lag 13).",
+        "Groups without members that may still be consuming: batch (committed 5s ago, lag 2).",
+    ]
