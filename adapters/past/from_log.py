@@ -31,6 +31,21 @@ async def read_log(cluster: LiveCluster[Any], query: PastQuery) -> Past:
     return await read_before(source.follower, query)
 
 
+async def read_log_once(cluster: LiveCluster[Any], query: PastQuery) -> Past:
+    """Return the past from the metadata log, also if the cluster does not follow it. Raises AdapterError.
+
+    This needs ClusterAction, so call it only at the user's request. A failure is not retried.
+    """
+    if cluster.target.live_log:
+        return await read_log(cluster, query)
+    follower = MetadataLogSource(cluster.poll.state).follower
+    await follower.load(lambda events: None)  # Polling remains the source of the present.
+    past = await read_before(follower, query)
+    if past.notes and past.begins_at >= past.ends_at:  # What is left of the log is newer than the console.
+        raise SourceUnavailableError(past.notes[0])
+    return past
+
+
 async def read_before(follower: LogFollower, query: PastQuery) -> Past:
     """Return the past that ends where the follower's changes begin. Raises AdapterError."""
     start = follower.first_load

@@ -406,6 +406,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             return
         if state.past_events.poll(state.cluster_state):
             self.show_all()
+        for notice in filter(None, (state.past_events.take_notice(), state.past_traffic.take_notice())):
+            self.show_feedback(notice)
         if self._past_timer is not None:
             self._past_timer.stop()
         if self._ticks and state.past_events.is_loading:

@@ -88,6 +88,8 @@ def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
         return "This recording has no data for that screen."
     if command.name == "earlier" and terminal.is_served():
         return "Recordings are not available in the web view."
+    if command.name == "read-log" and terminal.is_served():
+        return "The web view reads the metadata log only if ktui serve was started with --live-log."
     if not is_replay and command.in_replay:
         return f"{command.display_name} works only in a replay."
     if command.name == "lock" and settings.is_read_only:

@@ -42,6 +42,8 @@ def open_help(app: App[Any], dispatch: CommandDispatcher, view: View, screen: st
         if name is not None and isawaitable(result := callbacks[name]()):
             await result
 
-    app.push_screen(ActionMenu(screen, view.ABOUT.answers, actions, others, reference), run)
+    app.push_screen(
+        ActionMenu(screen, view.ABOUT.answers, actions, others, reference, view.help_notes()), run
+    )
     # The reference lists the permissions of all operations, which take a fifth of a second to import.
     app.call_after_refresh(threading.Thread(target=documented_changes, name="ktui-load", daemon=True).start)

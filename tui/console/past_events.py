@@ -10,13 +10,14 @@ from typing import TYPE_CHECKING
 
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.past.model import Past, PastQuery
+from ktui.adapters.past.model import Past, PastQuery, PastSource
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.tui.console.feed import FeedPort
 from ktui.tui.console.recordings import profile_recording_directory
 from ktui.tui.console.saved.history import JoinedPast, join_past, with_history
 from ktui.tui.console.saved.memory import ConsoleMemory
 from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -42,6 +43,11 @@ class PastEvents:
         """The snapshot at the end of the past, for as long as the hint may need its leader epochs."""
         self._request: Future[tuple[Past, JoinedPast]] | None = None
         self._wants_hint = False
+        self._wants_log = False
+        self._log_request: Future[tuple[Past, JoinedPast]] | None = None
+        self.log_failure: str | None = None
+        """Why the metadata log could not be read at the user's last request."""
+        self._notice: str | None = None
         self._joined: JoinedPast | None = None
         self._cached: tuple[TimelineSnapshot, TimelineSnapshot] | None = None
 
@@ -54,7 +60,17 @@ class PastEvents:
     @property
     def is_loading(self) -> bool:
         """Whether the cluster has been read, and `poll` has yet to deliver its past."""
-        return self.past is None and self._query is not None and not self._query.cancelled.is_set()
+        is_due = self.past is None or self._wants_log
+        return is_due and self._query is not None and not self._query.cancelled.is_set()
+
+    @property
+    def is_unknown(self) -> bool:
+        """Whether there is no source for the past, or only a hint."""
+        return self.past is not None and self.past.source in (None, PastSource.LEADER_EPOCHS)
+
+    @property
+    def is_reading_log(self) -> bool:
+        return self._wants_log
 
     def timeline(self, live: TimelineSnapshot) -> TimelineSnapshot | None:
         """Return the live timeline after all earlier events, or None without a past. It is cached."""
@@ -67,6 +83,29 @@ class PastEvents:
     def request_hint(self) -> None:
         """Allow the lookups of leader epochs, which are made once if there is no better source."""
         self._wants_hint = True
+
+    def why_no_log(self, snapshot: ClusterSnapshot) -> str | None:
+        """Return why `request_log` would be of no use, or None."""
+        if snapshot.mode is Mode.ZOOKEEPER:
+            return "This cluster has no metadata log, because it stores its metadata in ZooKeeper."
+        if snapshot.is_compatible_server:
+            return "This server is not Apache Kafka, so it has no metadata log."
+        if self._query is None or self._query.cancelled.is_set():
+            return f"Earlier events are {self.status}."
+        if self.past is not None and self.past.source is PastSource.METADATA_LOG:
+            return "The earlier events already come from the metadata log."
+        return "The metadata log is being read." if self._wants_log else None
+
+    def request_log(self) -> None:
+        """Read the past from the metadata log, once. The current past stays if that fails."""
+        self._wants_log = True
+        self.log_failure = None
+
+    def take_notice(self) -> str | None:
+        """Return the outcome of `request_log`, once."""
+        notice = self._notice
+        self._notice = None
+        return notice
 
     def poll(self, state: ClusterState) -> bool:
         """Take the next step, and return whether the past has changed. The load begins a call after the first data."""
@@ -85,6 +124,10 @@ class PastEvents:
             return self._give_up("a different cluster is now responding")
         elif self._request is not None:
             return self._request.done() and self._take_result(self._request)
+        elif self._log_request is not None:
+            return self._log_request.done() and self._take_log(self._log_request)
+        elif self._wants_log and self.past is not None:
+            self._start_log(self._query)
         elif self._first is not None and self._memory.has_restored(snapshot.cluster_id):
             self._start(self._query, self._first, snapshot)
         return False
@@ -93,8 +136,9 @@ class PastEvents:
         """Cancel the load if it is still running."""
         if self._query is not None:
             self._query.cancelled.set()
-        if self._request is not None:
-            self._request.cancel()
+        self._wants_log = False
+        for request in filter(None, (self._request, self._log_request)):
+            request.cancel()
 
     def _start(self, query: PastQuery, first: ClusterSnapshot, current: ClusterSnapshot) -> None:
         """Start the first load, or the hint if that is due."""
@@ -118,21 +162,54 @@ class PastEvents:
             self._first = self.past = None
         self._request = self._feed.submit(load)
 
+    def _start_log(self, query: PastQuery) -> None:
+        history = self._memory.history
+        periods = self._memory.periods
+
+        async def load(cluster: LiveCluster) -> tuple[Past, JoinedPast]:
+            from ktui.adapters.past.from_log import read_log_once
+
+            result = await read_log_once(cluster, query)
+            return result, await asyncio.to_thread(join_past, history, periods, result)
+
+        self._log_request = self._feed.submit(load)
+
+    def _take_log(self, request: Future[tuple[Past, JoinedPast]]) -> bool:
+        self._log_request = None
+        self._wants_log = False
+        if (error := request.exception()) is not None:
+            self._notice = self.log_failure = (
+                f"Cannot read the metadata log: {safe(_reason(error)).rstrip('.')}."
+            )
+        else:
+            self._use(*request.result())
+            self._notice = "The earlier events now come from the metadata log."
+        return True
+
     def _take_result(self, request: Future[tuple[Past, JoinedPast]]) -> bool:
         self._request = None
         if (error := request.exception()) is not None:
-            from ktui.tui.tty.unexpected_errors import log_unexpected_error
-
-            is_expected = isinstance(error, AdapterError)
-            return self._give_up(str(error) if is_expected else log_unexpected_error(error, "past events"))
-        self.past, self._joined = request.result()
-        self._cached = None
-        if self.past.source is not None:
-            self._first = None
+            return self._give_up(_reason(error))
+        self._use(*request.result())
         return True
+
+    def _use(self, past: Past, joined: JoinedPast) -> None:
+        self.past = past
+        self._joined = joined
+        self._cached = None
+        if past.source is not None:
+            self._first = None
 
     def _give_up(self, reason: str) -> bool:
         self.stop()
         self.past = self._joined = self._first = self._cached = None
         self.status = f"unknown ({reason})"
         return True
+
+
+def _reason(error: BaseException) -> str:
+    from ktui.tui.tty.unexpected_errors import log_unexpected_error
+
+    if isinstance(error, AdapterError | TimeoutError):
+        return str(error) or "no response"
+    return log_unexpected_error(error, "past events")

@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.gate.activity import automatic
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.past.model import BACKFILL_MS, PastTraffic
@@ -31,6 +32,7 @@ from ktui.tui.console.trusted_past import (
     trusted_past,
     why_untrusted,
 )
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -74,6 +76,8 @@ class PastTrafficSource:
         self._cut_short: frozenset[str] = frozenset()
         """The topics that an error or the budget left incomplete, and that a new budget may therefore complete."""
         self._renewals = BackfillRenewals()
+        self._owes_outcome = False
+        """Whether the user has asked for the past again, and has yet to learn what came of it."""
         self._is_whole_read_due = False
         self._missing: frozenset[str] = frozenset()
         """The topics that a query did not read well enough to draw, or that were visible when none could run."""
@@ -128,15 +132,38 @@ class PastTrafficSource:
 
     def refresh(self, now_ms: int) -> str | None:
         """Request a new budget if a visible topic's past was cut short, and return what to tell the user."""
-        if not (self._backfills and self._lacks_visible_past()):
+        if not self._backfills:
             return None
-        self._renewals.is_requested = True
+        if not self._lacks_visible_past():
+            return self._describe_missing_past()
+        self._renewals.is_requested = self._owes_outcome = True
         if self._has_broker_problem():
             return "Past traffic is read once no broker is down or slow."
         if wait_ms := self._renewals.wait_ms(now_ms):
             return f"Past traffic is read again in {ceil(wait_ms / 1000)} s."
         self.backfill_if_due(self._state, now_ms)
         return "Reading the past traffic of the visible topics."
+
+    def take_notice(self) -> str | None:
+        """Return why a visible topic still has no past, once the read that `refresh` requested has ended."""
+        if not self._owes_outcome or self._renewals.is_requested or self._is_reading:
+            return None
+        if self._backfills and (not self._wanted or (self._unread_topics() and self._next_topics())):
+            return None
+        self._owes_outcome = False
+        return self._describe_missing_past() if self._backfills else None
+
+    def _describe_missing_past(self) -> str | None:
+        """Say why the first visible topic without a past has none, or return None if all have one."""
+        if (past := self._displayed_past(self._state.rates)) is None:
+            return None
+        names = (name for name in self._visible if name in past.missing)
+        if not (topics := [topic for name in names if (topic := self._state.snapshot.topics.get(name))]):
+            return None
+        reasons = [self.why_incomplete(topic, past) or "" for topic in topics]
+        alike = reasons.count(reasons[0])
+        subject = "" if len(self._visible) == 1 else f" for {counted(alike, 'topic')}"
+        return f"No past{subject}: {safe(reasons[0]).rstrip('.')}."
 
     def stop(self) -> None:
         """Cancel the backfill if it is still running."""

@@ -46,7 +46,13 @@ def looks_like_formula(text: str) -> bool:
 
 
 def _cell_text(value: object) -> str:
-    """Format a value. None is empty, a list is separated by spaces, and text like a formula gets a `'` prefix."""
+    """Format a value. Text like a formula gets a `'` prefix."""
+    text = value_text(value)
+    return text if isinstance(value, int | float | ExactFloat) else _guard(text)
+
+
+def value_text(value: object) -> str:
+    """Format an exact value. None is empty, and a list is separated by spaces."""
     match value:
         case None:
             return ""
@@ -59,10 +65,9 @@ def _cell_text(value: object) -> str:
         case int() | float():
             return str(value)
         case list() | tuple():
-            text = " ".join(map(str, value))
+            return " ".join(map(str, value))
         case _:
-            text = str(value)
-    return _guard(text)
+            return str(value)
 
 
 def _guard(text: str) -> str:

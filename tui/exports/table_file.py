@@ -15,12 +15,12 @@ from ktui.adapters.common.exact_json import ExactFloat
 from ktui.adapters.common.formats import counted
 from ktui.lower_bound import LowerBound
 from ktui.tui.cells.values import Timestamp, cell_value
-from ktui.tui.exports.csv_table import csv_lines
+from ktui.tui.exports.csv_table import csv_lines, value_text
 from ktui.tui.exports.event_json import format_timestamp
 from ktui.tui.exports.new_files import new_export
 from ktui.tui.lists.slices import BUDGET_S
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.tables.rows import Row, RowModel
 from ktui.widgets.text.cells import ColumnSpec
 
 _LINES_PER_WRITE: Final = 2_000
@@ -33,9 +33,9 @@ def field_name(column: ColumnSpec) -> str:
 
 def table_lines(rows: RowModel, columns: Sequence[ColumnSpec], file_format: str) -> Iterator[str]:
     """Yield the lines of a `csv` file with a header, or of a `json` array with one object per row."""
-    order = sorted(range(len(columns)), key=lambda index: columns[index].export_position)
+    order = _export_order(columns)
     names = [field_name(columns[index]) for index in order]
-    records = ([values[index] for index in order] for values in _records(rows, columns))
+    records = (_record(rows.row(index), columns, order) for index in range(rows.count))
     if file_format == "csv":
         yield from csv_lines(names, records)
         return
@@ -46,16 +46,23 @@ def table_lines(rows: RowModel, columns: Sequence[ColumnSpec], file_format: str)
     yield "]"
 
 
+def tab_separated(row: Row, columns: Sequence[ColumnSpec]) -> str:
+    """Format the values that a row has in an exported file as one line, with control characters escaped."""
+    return "\t".join(safe(value_text(value)) for value in _record(row, columns, _export_order(columns)))
+
+
+def _export_order(columns: Sequence[ColumnSpec]) -> list[int]:
+    return sorted(range(len(columns)), key=lambda index: columns[index].export_position)
+
+
 def _to_json(value: object) -> str:
     return value.text if isinstance(value, ExactFloat) else json.dumps(value)
 
 
-def _records(rows: RowModel, columns: Sequence[ColumnSpec]) -> Iterator[list[object]]:
-    """Yield the exact values of each row, one per column."""
-    for index in range(rows.count):
-        cells = rows.row(index).cells
-        values = [_exported(cell_value(cell, column)) for cell, column in zip(cells, columns, strict=False)]
-        yield values + [None] * (len(columns) - len(values))
+def _record(row: Row, columns: Sequence[ColumnSpec], order: Sequence[int]) -> list[object]:
+    """Return the exact values of a row, one for each column in `order`."""
+    cells = row.cells
+    return [_exported(cell_value(cells[at], columns[at])) if at < len(cells) else None for at in order]
 
 
 def _exported(value: object) -> object:

@@ -80,6 +80,11 @@ def summarize_past(groups: Sequence[EventGroup], format_time: FormatTime, width:
         phrases.pop()
 
 
+def is_outage(group: EventGroup) -> bool:
+    """Return whether a group is about a broker's or the cluster's failure, or the recovery from one."""
+    return _rank(group) < len(_BY_IMPORTANCE)
+
+
 @lru_cache(maxsize=1)
 def _most_important(groups: tuple[EventGroup, ...]) -> list[EventGroup]:
     """Return the latest group of each of the most important kinds."""

@@ -34,7 +34,7 @@ from ktui.tui.views.table_arranger import TableArranger
 from ktui.tui.views.view import View
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import NO_VALUE, Cell, ColumnSpec, Line, TextRun, Tone, as_line, plain
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, plain
 
 MAX_MARKS: Final = 1_000
 """The largest list whose rows can all be marked at once."""
@@ -111,20 +111,15 @@ class TableScreen(View):
         return tuple(filter(None, (self.mark_note(), self.sort_note())))
 
     def clipboard_text(self) -> str | None:
-        """Return the marked rows, or else the selected row, as tab-separated text. Return None if there is none."""
+        """Return the marked rows, or else the selected row, as tab-separated values. Return None if there is none."""
+        from ktui.tui.exports.table_file import tab_separated
+
         table = self.active_table
         if table.cursor_key is None:
             return None
         marked = (index for key in self.effective_marks if (index := table.model.index_of(key)) is not None)
-        rows = (
-            zip(table.model.row(index).cells, table.columns, strict=False)
-            for index in sorted(marked) or [table.cursor_index]
-        )
-        # A column that is never displayed exists only for exports, and repeats part of another.
-        return "\n".join(
-            "\t".join(_without_drawing(cell) for cell, column in row if column.leaves < sys.maxsize)
-            for row in rows
-        )
+        indexes = sorted(marked) or [table.cursor_index]
+        return "\n".join(tab_separated(table.model.row(index), table.columns) for index in indexes)
 
     def clipboard_name(self) -> str | None:
         table = self.active_table
@@ -540,11 +535,3 @@ class TableScreen(View):
         if rows.count >= _MIN_ROWS_FOR_PROGRESS:
             self.post_message(ShowNotification(f"Exporting {counted(rows.count, 'row')} to {path.name}…"))
         self.post_message(ShowNotification(await export_table(rows, columns, path, priority.pause)))
-
-
-def _without_drawing(cell: Cell) -> str:
-    """Return a cell's text without its sparkline or gauge."""
-    runs = as_line(cell)
-    if runs[1:] and runs[0].value is not NO_VALUE:
-        runs = tuple(run for run in runs if any(each.isalnum() or each in ",?" for each in run.text))
-    return plain(runs).strip()

@@ -257,6 +257,10 @@ class View(Vertical):
         """Start writing the table to a file named after `name`, and return whether there is a table with rows."""
         return False
 
+    def help_notes(self) -> Sequence[str]:
+        """Return the paragraphs about sources and limits that the screen itself has only one line for."""
+        return ()
+
     def why_unavailable(self, command: str) -> str | None:
         """Explain why a command does not apply right now, or return None for the general message."""
         return object_keys.why_unavailable(command, self.state, self.current_topic())

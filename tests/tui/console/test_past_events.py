@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
@@ -11,7 +12,8 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
-from ktui.adapters.past import sources
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.past import from_log, sources
 from ktui.adapters.past.model import Past, PastSource
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.timeline.entries import TimelineEntry
@@ -95,7 +97,9 @@ async def test_past_is_one_line_of_the_overview_and_rows_of_events(monkeypatch: 
         await running.pass_time(1)
         assert "was ongoing" in running.line_with("broker 2 down")
         assert "from 13:00:00 to 14:00:00 (metadata log)" in running.text
+        await running.press("question_mark")
         assert "Unknown: old values." in running.text
+        await running.press("escape")
         await running.publish(replace(small(), cluster_id="another"))
         await running.pass_time(1)
         assert "broker 2 down" not in running.text
@@ -104,7 +108,7 @@ async def test_past_is_one_line_of_the_overview_and_rows_of_events(monkeypatch: 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("size", "is_summarized"), [((80, 24), True), ((160, 45), False)])
-async def test_notes_on_the_past_shrink_to_one_line_before_they_displace_traffic_changes(
+async def test_note_on_the_past_takes_one_line_and_displaces_no_traffic_change(
     monkeypatch: pytest.MonkeyPatch, size: tuple[int, int], is_summarized: bool
 ) -> None:
     past = replace(short_outages(2, 3, 2, 3), source=PastSource.ZOOKEEPER)
@@ -117,8 +121,9 @@ async def test_notes_on_the_past_shrink_to_one_line_before_they_displace_traffic
         await tick_until_loaded(running)
         await running.pass_time(1)
         assert "idle-0 stopped, was 100 msg/s" in running.text
-        assert ("Before the console opened: partly unknown." in running.text) is is_summarized
-        assert ("Unknown: old values." in running.text) is not is_summarized
+        assert ("Earlier: partly unknown." in running.text) is is_summarized
+        assert ("(ZooKeeper)" in running.line_with("? details")) is not is_summarized
+        assert "Unknown: old values." not in running.text
 
 
 @pytest.mark.slow
@@ -129,8 +134,10 @@ async def test_leader_epochs_are_read_only_once_events_is_opened(monkeypatch: py
         assert (calls, "Earlier" in running.text) == (["past"], False)
         await running.press("7")
         await tick_until_loaded(running)
+        assert ":read-log for all (needs ClusterAction)" in running.line_with("Earlier: partly unknown.")
+        await running.press("question_mark")
         assert "no epoch change on 30 sampled partitions" in running.text
-        assert "--live-log" in running.text
+        assert "act as any user" in " ".join(running.text.split())
         await running.pass_time(1)
     assert calls == ["past", "hint"]
 
@@ -160,7 +167,78 @@ async def test_compatible_server_without_a_mode_gets_its_past(monkeypatch: pytes
     async with opened(monkeypatch, replace(QUIET, source=None), [], snapshot) as running:
         await running.press("7")
         await tick_until_loaded(running)
+        assert ":read-log" not in running.text
+        await running.press("question_mark")
         assert "ktui watch --record DIR" in running.text
+
+
+def serve_log(monkeypatch: pytest.MonkeyPatch, calls: list[str], result: Past | AdapterError) -> None:
+    async def read_log_once(*_: object) -> Past:
+        calls.append("log")
+        if isinstance(result, AdapterError):
+            raise result
+        return result
+
+    monkeypatch.setattr(from_log, "read_log_once", read_log_once)
+
+
+async def read_log(running: Console, command: str = "read-log") -> None:
+    await running.press("7")
+    await tick_until_loaded(running)
+    await running.command(command)
+
+    def has_ended() -> bool:
+        running.app.tick()
+        return not running.app.state.past_events.is_reading_log
+
+    await running.until(has_ended)
+    await running.settle()
+
+
+@pytest.mark.slow
+async def test_read_log_replaces_the_hint_on_events_and_the_overview(monkeypatch: pytest.MonkeyPatch) -> None:
+    serve_log(monkeypatch, calls := [], outage(heals=False))
+    async with opened(monkeypatch, replace(QUIET, source=None), calls) as running:
+        await read_log(running)
+        assert "was ongoing" in running.line_with("broker 2 down")
+        assert "(metadata log)" in running.line_with("? details")
+        await running.press("y")
+        assert re.match(r"\S+ 13:49:59 UTC  broker 2 down: ", running.app.clipboard)
+        await running.command("read-log")
+        assert "already come from the metadata log" in running.text
+        await running.press("1")
+        await running.until(lambda: "Earlier: broker 2 down at 13:49:59" in running.text)
+    assert calls == ["past", "hint", "log"]
+
+
+@pytest.mark.slow
+async def test_denied_log_is_not_retried_and_leaves_the_hint(monkeypatch: pytest.MonkeyPatch) -> None:
+    serve_log(monkeypatch, calls := [], AdapterError("access denied"))
+    async with opened(monkeypatch, replace(QUIET, source=None), calls) as running:
+        await read_log(running)
+        assert "Cannot read the metadata log: access denied." in running.text
+        await running.pass_time(60)
+        assert ":read-log failed" in running.line_with("Earlier: partly unknown.")
+        await running.press("question_mark")
+        assert "access denied" in running.text
+    assert calls == ["past", "hint", "log"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("case", "message"),
+    [("web", "started with --live-log"), ("zookeeper", "has no metadata log"), ("typo", "")],
+)
+async def test_log_is_not_read_for_a_visitor_in_zookeeper_mode_or_by_a_prefix(
+    monkeypatch: pytest.MonkeyPatch, case: str, message: str
+) -> None:
+    serve_log(monkeypatch, calls := [], outage())
+    snapshot = replace(small(), mode=Mode.ZOOKEEPER) if case == "zookeeper" else small()
+    async with opened(monkeypatch, replace(QUIET, source=None), calls, snapshot) as running:
+        monkeypatch.setattr("ktui.tui.tty.terminal.is_served", lambda: case == "web")
+        await read_log(running, "read-l" if case == "typo" else "read-log")
+        assert message in running.text
+    assert "log" not in calls
 
 
 @pytest.mark.parametrize(
@@ -226,6 +304,17 @@ def test_missed_outage_is_listed_although_a_new_topic_was_saved_just_before_it()
     saved = incidents.store.snapshot().groups
     past = outage()
     assert join_past(saved, [(NOW - 900, NOW - 100)], past).added == past.groups
+
+
+def test_election_that_an_earlier_run_saved_is_not_repeated_with_the_outage_that_it_missed() -> None:
+    past = outage()
+    (group,) = past.groups
+    effects = tuple(part for part in group.parts if part.stamp.seen_at > NOW - 400)[1:]
+    saved = replace(group, head=None, back=None, parts=effects)
+    (added,) = join_past([saved], [(NOW - 400, NOW - 100)], past).added
+    assert effects
+    assert added.head == group.head
+    assert added.size == group.size - saved.size
 
 
 def test_json_starts_with_the_coverage_and_numbers_causes_first() -> None:

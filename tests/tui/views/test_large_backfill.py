@@ -377,3 +377,25 @@ async def test_refresh_renews_the_budget_at_most_once_a_minute_and_not_while_a_b
         assert spent_lookups(ui) == spent
         await wait(ui, logs, 60)
         assert has_past(ui)
+
+
+@pytest.mark.slow
+async def test_refresh_says_so_if_the_new_budget_is_not_enough_either() -> None:
+    async with opened_slowly(logs := brokers()) as ui:
+        logs.lookup_s = {NAMES[0]: 0.1}
+        await ui.press("r")
+        assert "Reading the past traffic" in ui.text
+        await ui.until(ui.app.state.past_traffic._request.done)
+        await ui.pass_time(1)
+        assert not has_past(ui)
+        assert "No past: " in ui.text
+
+
+@pytest.mark.slow
+async def test_refresh_says_why_reading_again_cannot_help() -> None:
+    logs = brokers()
+    logs.configs[NAMES[0]] = {"cleanup.policy": "compact"}
+    async with opened(logs) as ui:
+        await rest(ui)
+        await ui.press("r")
+        assert "No past for 1 topic: the topic is compacted." in ui.text

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import dropwhile, filterfalse
 from typing import Final, NamedTuple
@@ -70,9 +70,7 @@ def join_runs(runs: Sequence[Run], until: float) -> tuple[EventGroup, ...]:
 
 def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: Past) -> JoinedPast:
     """Return the history with the changes of the past that no earlier run has saved."""
-    known: defaultdict[_Change, list[float]] = defaultdict(list)
-    for entry in (entry for group in history for entry in _entries(group)):
-        known[_change(entry)].append(entry.stamp.seen_at)
+    known = _change_times(history)
     moved_at = max((group.last_at for group in history if EventKind.LEADER_MOVED in group.counts), default=0)
 
     def is_new(part: EntryBatch) -> bool:
@@ -85,11 +83,17 @@ def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: Past)
         return not any(start <= at <= end for start, end in runs)
 
     noticed = _noticed(history, past.groups)
+    minor = _change_times(group for group in history if _outage_of(group) is None)
+
+    def is_not_saved_alone(part: EntryBatch) -> bool:
+        """Return False for an effect of a missed outage, such as the later election, that a run saved by itself."""
+        saved_times = minor.get(_change(part.entry(0)), ())
+        return is_new(part) or all(abs(part.stamp.seen_at - at) > _SAME_CHANGE_S for at in saved_times)
 
     def unsaved(group: EventGroup) -> EventGroup | None:
         # A run that has not noticed the group was disconnected, asleep, or between two polls.
         is_known = group in noticed or past.sampled is not None
-        return _only(unfinished(group), is_new) if is_known else unfinished(group)
+        return _only(unfinished(group), is_new if is_known else is_not_saved_alone)
 
     def is_filled(group: EventGroup) -> bool:
         is_continuous = past.source is not None and past.source.is_continuous
@@ -98,6 +102,13 @@ def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: Past)
     added = [rest for group in past.groups if (rest := unsaved(group)) is not None]
     groups = sorted((*filterfalse(is_filled, history), *added), key=_seen_at)
     return JoinedPast(_numbered(groups), tuple(added))
+
+
+def _change_times(groups: Iterable[EventGroup]) -> Mapping[_Change, Sequence[float]]:
+    times: defaultdict[_Change, list[float]] = defaultdict(list)
+    for entry in (entry for group in groups for entry in _entries(group)):
+        times[_change(entry)].append(entry.stamp.seen_at)
+    return times
 
 
 def _noticed(history: Sequence[EventGroup], past: Sequence[EventGroup]) -> set[EventGroup]:

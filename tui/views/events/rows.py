@@ -6,7 +6,7 @@ import sys
 from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Hashable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Final
 
@@ -50,6 +50,8 @@ COLUMNS: Final = (
     ColumnSpec("then", "", 16, rank=1, leaves=sys.maxsize, label="detail"),
     ColumnSpec("outcome", "", 12, Align.RIGHT),
 )
+COLUMNS_WITHOUT_OUTCOME: Final = (*COLUMNS[:-1], replace(COLUMNS[-1], rank=1, leaves=sys.maxsize))
+"""The columns while no row has an outcome, whose room then goes to the events. Exports keep all columns."""
 CLOSED = "▸"
 OPEN = "▾"
 
@@ -112,6 +114,10 @@ class EventRows(NamedRows):
             self._starts.append(count - 1 - position + extra)
             extra += chosen.entry_count(chosen.groups[position])
         self.count = count + extra
+
+    @cached_property
+    def has_outcomes(self) -> bool:
+        return any(short_outcome(group, self._time_format.now) for group in self.chosen.groups)
 
     def event_at(self, index: int) -> tuple[EventGroup, int | None]:
         """Return a row's event group and the event's index in it. The index is None for the group's own row."""

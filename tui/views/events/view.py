@@ -31,7 +31,7 @@ from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
 from ktui.tui.views.events import rows as events
 from ktui.tui.views.events.details import entry_lines, event_group_lines
 from ktui.tui.views.events.elsewhere import changes_elsewhere
-from ktui.tui.views.events.past_note import coverage_lines, coverage_summary, replay_pointer
+from ktui.tui.views.events.past_note import READ_LOG, can_read_log, past_line, past_notes, replay_pointer
 from ktui.tui.views.events.rows import FilteredEventGroups
 from ktui.tui.views.events.subjects import entry_subject, group_subject
 from ktui.tui.views.help_page import HelpPage
@@ -39,14 +39,12 @@ from ktui.tui.views.messages import Navigate, ShowNotification
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import wrap_line
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _RESERVED_ROWS: Final = 9
 """The height of the title, an empty table and the other hints."""
 _MIN_DETAIL_HEIGHT: Final = 5
 """The height of a group's heading, three of its events and the count of the rest."""
-_MIN_ROWS_FOR_ADVICE: Final = 2
 _TITLE_AND_MARGIN: Final = 2
 """The height of the title and the blank line above the hints."""
 
@@ -68,6 +66,7 @@ class EventsView(DetailedTableView):
             ("open", "expand a group, or open the event's subject"),
             ("filter", "filter by name or event type"),
             ("export", "export to files"),
+            (READ_LOG, "read the exact history from the metadata log"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "filter": "filter", "export": "export"}
@@ -84,10 +83,17 @@ class EventsView(DetailedTableView):
         self._broker: int | None = None
         self._search = events.EventGroupFilter(NameFilter())
         self._is_recorded = False
+        self._has_outcomes = True
         self._hint_panel = LinesPanel(wrap=True, classes="footnote")
 
     def content(self) -> Sequence[Widget]:
         return (*super().content(), self._hint_panel)
+
+    def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
+        return self.COLUMNS if self._has_outcomes else events.COLUMNS_WITHOUT_OUTCOME
+
+    def help_notes(self) -> Sequence[str]:
+        return tuple(past_notes(self.state))
 
     def show_location(self, place: Location) -> None:
         """Show all events, or only those of the broker named by the location."""
@@ -101,6 +107,9 @@ class EventsView(DetailedTableView):
 
     def show_model(self, model: RowModel) -> None:
         super().show_model(model)
+        if isinstance(model, events.EventRows) and model.has_outcomes != self._has_outcomes:
+            self._has_outcomes = model.has_outcomes
+            self._fit_columns()
         self._show_hints()
 
     def tick(self) -> None:
@@ -114,15 +123,11 @@ class EventsView(DetailedTableView):
         listed = self.table.model.count
         rows = (free - listed) // 2 if listed else free  # The other half is for the details.
         width = self.size.width
-        replay = [replay_pointer()] if self._is_recorded else []
-        height = self._hint_height() - len(replay)
+        past = list(filter(None, (past_line(state, width), replay_pointer() if self._is_recorded else ())))
+        # Current changes matter more than the details, which give up a line for the past if needed.
+        height = self._hint_height() - len(past[1:])
         current = changes_elsewhere(state, rows, width, height) if self._broker is None else []
-        past = coverage_lines(state, points_to_older=rows >= _MIN_ROWS_FOR_ADVICE and not replay)
-        if current and sum(len(wrap_line(line, width)) for line in (*current, *past)) > height:
-            past = coverage_summary(
-                state
-            )  # Current changes matter more, so the details give up a line if needed.
-        lines = [*current, *past, *replay]
+        lines = [*current, *past]
         if self._hint_panel.display != bool(lines):
             self._hint_panel.display = bool(lines)
         self._hint_panel.show(lines)
@@ -214,12 +219,31 @@ class EventsView(DetailedTableView):
 
     def offered_commands(self) -> frozenset[str]:
         offered = super().offered_commands() | {"export"}
+        if can_read_log(self.state):
+            offered |= {READ_LOG}
         return offered | {"open"} if self.table.cursor_key is not None else offered
 
+    def why_unavailable(self, command: str) -> str | None:
+        if command == READ_LOG:
+            return self.state.past_events.why_no_log(self.state.snapshot)
+        return super().why_unavailable(command)
+
+    def clipboard_text(self) -> str | None:
+        """Return the selected event group as its line in the exported text, or the values of a single event."""
+        model = self.table.model
+        if isinstance(model, events.EventRows) and self.table.cursor_key is not None:
+            group, entry_index = model.event_at(self.table.cursor_index)
+            if entry_index is None:
+                return next(export_summary_lines(FilteredEventGroups((group,)), self.state.times)).lstrip()
+        return super().clipboard_text()
+
     def run_command(self, name: str) -> None:
-        """Handle `export` in a background worker, and delegate other commands."""
+        """Handle `export` and `read-log`, which both work in the background, and delegate other commands."""
         if name == "export":
             self.run_worker(self._export(), group="export", exit_on_error=False)
+        elif name == READ_LOG:
+            self.state.past_events.request_log()
+            self._show_hints()
         else:
             super().run_command(name)
 

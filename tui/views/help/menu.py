@@ -20,7 +20,7 @@ from ktui.widgets.forms.dialog import SafeModalScreen
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import fit, text_width
+from ktui.widgets.text.fitting import fit, text_width, wrap_line
 
 _KEYS: Final = (
     ("enter", "run"), ("↑ ↓ ← →", "select"), ("tab", "legend and all keys"), ("^p", "all commands"), ("esc", "close"),
@@ -56,10 +56,12 @@ class ActionMenu(SafeModalScreen[str | None]):
         actions: Sequence[Action],
         others: Sequence[Action],
         reference: Callable[[], Screen[None]],
+        notes: Sequence[str] = (),
     ) -> None:
         super().__init__()
         self._screen_name = screen
         self._purpose = purpose
+        self._notes = notes
         self._reference = reference
         self._own = actions
         self._all = (*actions, *others)
@@ -141,19 +143,21 @@ class ActionMenu(SafeModalScreen[str | None]):
             else TextRun("type / to search", Tone.MUTED)
         )
         self._title.show((StatusSegment(name), StatusSegment((prompt,), grow_right=True)))
-        self._panel.show(((TextRun(self._purpose, Tone.MUTED),), (), *self._grid()))
+        paragraphs = () if is_searching else self._notes
+        notes = [line for text in paragraphs for line in wrap_line((TextRun(text),), self.app.size.width - 2)]
+        self._panel.show(((TextRun(self._purpose, Tone.MUTED),), *notes, (), *self._grid(len(notes))))
         description: Line = ()
         if self._listed:
             action = self._listed[self._selected]
             description = (TextRun(f"{action.command.display_name}  ", Tone.KEY), TextRun(action.description))
         self._description.show((StatusSegment(description),))
 
-    def _grid(self) -> list[Line]:
+    def _grid(self, note_rows: int) -> list[Line]:
         """Lay out the actions down as few columns as hold them, scrolling sideways only if they still do not fit."""
         if not self._listed:
             return [(TextRun("No action here matches. Press ctrl+p to search the commands of all screens."),)]
         width = self.app.size.width - 2
-        height = max(1, self.app.size.height - _FIXED_ROWS)
+        height = max(1, self.app.size.height - _FIXED_ROWS - note_rows)
         columns = max(1, min(ceil(len(self._listed) / height), width // _MIN_COLUMN_WIDTH))
         self._rows = min(height, ceil(len(self._listed) / columns))
         first = max(0, self._selected // self._rows - columns + 1) * self._rows

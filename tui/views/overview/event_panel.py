@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Hashable, Iterator
 from typing import Final, NamedTuple
 
+from ktui.adapters.past.model import DEFAULT_SPAN_S
 from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.timeline.kinds import EventKind
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.saved.history import Gap, TimelineWithHistory
@@ -18,7 +20,7 @@ from ktui.tui.text.events import (
 )
 from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
-from ktui.tui.text.past_events import summarize_past
+from ktui.tui.text.past_events import is_outage, summarize_past
 from ktui.tui.text.traffic_changes import describe_change, notable_changes
 from ktui.tui.views.overview.event_rows import MAX_SCANNED_GROUPS, is_ongoing_outage
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
@@ -34,6 +36,9 @@ _ACTIVITY_WIDTH: Final = len(" 12:00:00   slowed down  was 1,000 msg/s")
 _BROKER_OUTAGES: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
 _BRIEF_GAP_S: Final = 60.0
 """A shorter gap in the history is a restart of the console, which only the Events screen lists."""
+_OWN_NOTES: Final = frozenset({EventKind.SOURCE_STALE, EventKind.SOURCE_RESUMED, EventKind.GAP})
+_TRACE_SHOWN_S: Final = 600.0
+"""How long a new console points to moved leaders. Those that outlast Kafka's own election are a standing state."""
 EVENTS: Final = Location(ScreenName.EVENTS)
 
 
@@ -48,6 +53,8 @@ class _PanelEvent(NamedTuple):
     """The time that orders the event. It differs from `at` if the clock has since been set back."""
     is_observed: bool = False
     is_outage: bool = False
+    is_own_note: bool = False
+    """Whether the event is about ktui's connection, and not about the cluster."""
 
 
 def event_panel(
@@ -58,10 +65,9 @@ def event_panel(
     The traffic changes of the `omitted` topics are already on the screen.
     """
     title = (TextRun("Events", Tone.TITLE),)
-    # The past takes no row of its own: it shares the title's line, or replaces the text of an empty panel.
-    earlier = summarize_past(
-        facts.earlier, lambda at: facts.times.short(at, facts.now), width - _TITLE_MARGIN
-    )
+    ranked = _most_important_events(facts, rows)
+    # The past takes no row from the cluster's events. It shares the title's line if no other is free.
+    earlier = _earlier_line(facts, {event.opens.row for event in ranked}, width - _TITLE_MARGIN)
     with_past = (*title, TextRun(f"  {earlier}")) if earlier else title
     if earlier and not rows:
         return Panel(with_past, key=RowLink(EVENTS))
@@ -69,11 +75,9 @@ def event_panel(
         text = "  no others" if notable_changes(facts.rates, facts.snapshot.topics) else "  none yet"
         note = TextRun("" if facts.timeline.groups else text, Tone.MUTED)
         return Panel((*title, note), key=RowLink(EVENTS))
-    ranked = sorted(
-        _cluster_events(facts, rows), key=lambda event: (not event.is_outage, -int(event.sort_at))
-    )
-    if rows > 1 and ranked[rows:] and (latest := max(ranked, key=lambda event: event.at)) in ranked[rows:]:
-        ranked[rows - 1] = latest
+    if earlier and len(ranked) == rows and ranked[-1].is_own_note:
+        ranked.pop()
+        omitted = frozenset(notable_changes(facts.rates, facts.snapshot.topics))  # The row is for the past.
     ranked[rows:] = _traffic_events(facts, rows - len(ranked), width, omitted)
     events = sorted(ranked, key=lambda event: -int(event.sort_at))
     since = facts.timeline.since
@@ -92,30 +96,80 @@ def event_panel(
     if not shown:
         text = "No other events." if notable_changes(facts.rates, facts.snapshot.topics) else "No events yet."
         shown = [PanelRow((TextRun(text, Tone.MUTED),), RowLink(EVENTS))]
-    return Panel(with_past, notes, tuple(shown))
+    return Panel(with_past, () if earlier else notes, tuple(shown))
+
+
+def _most_important_events(facts: OverviewFacts, rows: int) -> list[_PanelEvent]:
+    """Return ongoing outages, then the cluster's latest events, and last the notes about ktui's own connection."""
+    ranked = sorted(
+        _cluster_events(facts, rows),
+        key=lambda event: (not event.is_outage, event.is_own_note, -int(event.sort_at)),
+    )
+    latest = max(
+        (event for event in ranked if not event.is_own_note), key=lambda event: event.at, default=None
+    )
+    if rows > 1 and latest is not None and latest in ranked[rows:]:
+        ranked[rows - 1] = latest
+    return ranked[:rows]
+
+
+def _earlier_line(facts: OverviewFacts, listed: Collection[Hashable], width: int) -> str:
+    """Sum up the hour before the console opened, including the outages that an earlier run saved and no row lists."""
+    since = facts.timeline.since or 0.0
+    recent = [
+        group
+        for group in facts.timeline.groups[-MAX_SCANNED_GROUPS:]
+        if group.last_at > since - DEFAULT_SPAN_S and is_outage(group)
+    ]
+    saved = (group for group in recent if group.started_at < since and group.id not in listed)
+    if groups := sorted((*facts.earlier, *saved), key=lambda group: group.started_at):
+        return summarize_past(groups, lambda at: facts.times.short(at, facts.now), width)
+    return _moved_leaders_line(facts, width) if facts.is_past_unknown and not recent else ""
+
+
+def _moved_leaders_line(facts: OverviewFacts, width: int) -> str:
+    """Point to the Events screen if leaders have moved unseen, which is the only trace that an outage leaves."""
+    health = facts.snapshot.topics.health
+    is_fresh = facts.now - (facts.timeline.since or 0.0) < _TRACE_SHOWN_S
+    was_seen = any(
+        EventKind.LEADER_MOVED in group.counts for group in facts.timeline.groups[-MAX_SCANNED_GROUPS:]
+    )
+    if not (is_fresh and health.not_preferred_leader) or was_seen or health.unhealthy:
+        return ""
+    key = facts.key("events")
+    text = f"Earlier: leaders moved, possibly in an outage. Press {key} for more"
+    return text if text_width(text) <= width else f"Earlier: leaders moved (press {key})"
 
 
 def _cluster_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
-    """Yield the latest `limit` event groups, and older outages that have not ended."""
+    """Yield the latest `limit` event groups, as many notes about the connection, and older ongoing outages."""
     worst = facts.problems.leading
     described = worst.subject.broker if worst is not None and worst.kind in _BROKER_OUTAGES else None
     sort_at = facts.now
-    for position, group in enumerate(
-        reversed(with_milestones(facts.timeline)[-max(limit, MAX_SCANNED_GROUPS) :])
-    ):
+    left = {True: limit, False: limit}
+    for group in reversed(with_milestones(facts.timeline)[-max(limit, MAX_SCANNED_GROUPS) :]):
         sort_at = min(sort_at, group.started_at)
         if isinstance(group, Gap) and (group.healed_at or 0.0) - group.started_at < _BRIEF_GAP_S:
             continue
-        is_outage = is_ongoing_outage(group)
-        if position >= limit and not is_outage:
+        is_ongoing = is_ongoing_outage(group)
+        is_own_note = group.counts.keys() <= _OWN_NOTES
+        left[is_own_note] -= 1
+        if left[is_own_note] < 0 and not is_ongoing:
             continue
         # The health panel already says for how long its broker has been down.
-        is_timed = is_outage and described is not None and group.broker == described
+        is_timed = is_ongoing and described is not None and group.broker == described
         outcome = "" if is_timed else describe_outcome(group, facts.now)
         effects = ", ".join(filter(None, (describe_consequences(group), outcome)))
         label = TextRun(event_group_title(group), event_group_tone(group))
         yield _PanelEvent(
-            group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed, is_outage
+            group.started_at,
+            label,
+            effects,
+            RowLink(EVENTS, group.id),
+            sort_at,
+            group.is_observed,
+            is_outage=is_ongoing and not is_own_note,
+            is_own_note=is_own_note,
         )
 
 

@@ -49,6 +49,7 @@ class OverviewFacts:
     timeline: TimelineSnapshot = EMPTY_TIMELINE
     earlier: Sequence[EventGroup] = ()
     """The events from before the console opened that the timeline lacks."""
+    is_past_unknown: bool = False
     problems: ProblemsSnapshot = NOT_CHECKED
     is_replay: bool = False
     is_for_visitor: bool = False

@@ -176,6 +176,7 @@ class OverviewView(View):
             groups=state.groups,
             timeline=state.timeline,
             earlier=state.past_events.facts,
+            is_past_unknown=state.past_events.is_unknown,
             problems=state.problems,
             is_replay=state.player is not None,
             is_for_visitor=state.settings.is_for_visitor,
@@ -293,6 +294,8 @@ class OverviewView(View):
         else:
             super().run_command(name)
 
-    def clipboard_text(self) -> str:
-        """Return the text of the panels for the clipboard."""
-        return self._board.text()
+    def clipboard_text(self) -> str | None:
+        """Return the selected problem with its details, or else the selected row or panel, uncut."""
+        from ktui.tui.views.overview.copied_text import copied_text
+
+        return copied_text(self.state, self._collect_facts(), self._board.placed, self._board.selected)

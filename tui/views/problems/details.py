@@ -92,6 +92,14 @@ def detail_lines(
         yield from _wrap_and_indent(last_resort, text_width)
 
 
+def impacted_broker(problem: Problem) -> int | None:
+    """Return the broker whose replicas show a problem's impact, or None.
+
+    A scan finds a broker's own lagging replicas, but an isolated one does most harm as a leader.
+    """
+    return problem.subject.broker if problem.impact.partitions and not problem.subject.peers else None
+
+
 def offers_unclean_election(problem: Problem, snapshot: ClusterSnapshot) -> bool:
     """Return whether the cluster can run an election, and one of the problem's offline partitions has a replica
     that is alive: on a broker that is up, and not in a failed log directory.

@@ -47,7 +47,13 @@ from ktui.tui.views.problems import by_topic as topic_problems
 from ktui.tui.views.problems import problem_rows
 from ktui.tui.views.problems import rows as problems
 from ktui.tui.views.problems.affected_clients import KnownClients
-from ktui.tui.views.problems.details import detail_lines, offers_unclean_election, problem_heading
+from ktui.tui.views.problems.chat_text import chat_text
+from ktui.tui.views.problems.details import (
+    detail_lines,
+    impacted_broker,
+    offers_unclean_election,
+    problem_heading,
+)
 from ktui.tui.views.problems.filtering import FilteredProblemRows, ProblemSearch, effect_lines
 from ktui.tui.views.problems.related_events import related_event_lines
 from ktui.tui.views.tab_names import tab_names
@@ -274,9 +280,7 @@ class ProblemsView(DetailedTableView):
         width = self.size.width
         if problem is not None:
             impact = NO_IMPACT
-            # The scan finds a broker's own lagging replicas, but an isolated one does most harm as a leader.
-            broker = None if problem.subject.peers else problem.subject.broker
-            if broker is not None and problem.impact.partitions:
+            if (broker := impacted_broker(problem)) is not None:
                 if self._impact_scan[0] != broker:
                     self._impact_scan = (broker, ImpactScanner(broker))
                 impact = yield from self._impact_scan[1].find(state.snapshot.topics)
@@ -449,6 +453,11 @@ class ProblemsView(DetailedTableView):
         key: Hashable = self.table.cursor_key
         is_listed = isinstance(self.table.model, problem_rows.ProblemListRows)
         return self.state.problems.by_key.get(str(key)) if is_listed and key is not None else None
+
+    def clipboard_text(self) -> str | None:
+        """Return the selected problem with its details, or the rows of the other tables."""
+        problem = self._selected_problem
+        return super().clipboard_text() if problem is None else chat_text(problem, self.state)
 
     def current_selection(self) -> Selection:
         """Return the marked topics or partitions, or else the resource that the row under the cursor is about."""

@@ -1,0 +1,61 @@
+"""How the Overview's Events panel leads to an outage that ended before the console opened."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.events import SourceName, Stamp
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.views.overview.event_panel import event_panel
+from ktui.widgets.text.cells import plain
+from tests.tui.builders import NOW, kraft, partition, small, topic
+from tests.tui.console.test_past_events import outage
+from tests.tui.views.overview.test_panels import facts, lines
+
+
+def event(kind: EventKind, at: float, **fields: str) -> EventGroup:
+    entry = TimelineEntry(kind, Stamp(SourceName.POLL, at), **fields)  # type: ignore[arg-type]
+    return EventGroup(99, entry, (entry,), entry.counts, at, at, healed_at=at + 0.5)
+
+
+def timeline(*groups: EventGroup, since: float = NOW - 20) -> TimelineSnapshot:
+    return TimelineSnapshot(groups, len(groups), 0, since)
+
+
+STALL = event(EventKind.SOURCE_STALE, NOW - 5, detail="poll: no response")
+
+
+def test_past_outage_takes_the_only_row_from_a_stall_of_the_connection() -> None:
+    shown = facts(small(), timeline=timeline(STALL), earlier=outage().groups)
+    (row,) = lines(event_panel(shown, 76, 1))
+    assert row.startswith("Earlier: broker 2")
+    assert len(lines(event_panel(shown, 76, 2))) == 2
+
+
+def test_saved_outage_outranks_a_later_stall_and_is_not_named_twice() -> None:
+    panel = event_panel(facts(small(), timeline=timeline(*outage().groups, STALL)), 76, 1)
+    text = f"{plain(panel.title)} {lines(panel)}"
+    assert text.count("broker 2") == 1
+    assert "no response" not in text
+
+
+def test_saved_outage_shares_the_title_if_a_later_event_has_the_row() -> None:
+    created = event(EventKind.TOPIC_CREATED, NOW - 5, topic="new")
+    panel = event_panel(facts(small(), timeline=timeline(*outage().groups, created)), 76, 1)
+    assert "Earlier: broker 2" in plain(panel.title)
+
+
+@pytest.mark.parametrize(
+    ("leader", "is_unknown", "open_s", "points"),
+    [(2, True, 20, True), (1, True, 20, False), (2, False, 20, False), (2, True, 700, False)],
+)
+def test_moved_leaders_point_to_events_if_nothing_else_tells_the_past(
+    leader: int, is_unknown: bool, open_s: int, points: bool
+) -> None:
+    snapshot = kraft([topic("orders", [partition(0, [1, 2, 3], leader=leader)])])
+    shown = replace(facts(snapshot, timeline=timeline(since=NOW - open_s)), is_past_unknown=is_unknown)
+    assert ("Earlier: leaders moved" in lines(event_panel(shown, 76, 1))[0]) is points
