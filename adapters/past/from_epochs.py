@@ -87,7 +87,8 @@ async def read_epochs(
     entries = []
     unsampled = []
     begins_at = since
-    for broker in sorted(each.id for each in first.brokers):
+    # The first snapshot can have the topics before the brokers.
+    for broker in sorted({each.id for each in first.brokers}.union(sample.preferred for sample in known)):
         if not (own := [sample for sample in known if sample.preferred == broker]):
             unsampled.append(str(broker))
             continue

@@ -24,6 +24,7 @@ async def hint(
     changes: bool = True,
     is_tiered: bool = False,
     version: str = "3.6-IV0",
+    has_brokers_first: bool = True,
 ) -> Past:
     """Read the hour up to 3,600 s. Only partition 1, which broker 2 prefers, can have changed its epoch."""
 
@@ -45,7 +46,8 @@ async def hint(
     cluster.load(topic("orders", *rows))
     pool = SimpleNamespace(link=lambda *_, **__: None)
     snapshot = replace(cluster.reducer.snapshot, metadata_version=version)
-    return await from_epochs.read_epochs(cast(Any, pool), snapshot, snapshot, 0, 3_600)
+    first = snapshot if has_brokers_first else replace(snapshot, brokers=())
+    return await from_epochs.read_epochs(cast(Any, pool), first, snapshot, 0, 3_600)
 
 
 async def test_hint_is_a_close_lower_bound_for_the_right_broker(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -54,6 +56,13 @@ async def test_hint_is_a_close_lower_bound_for_the_right_broker(monkeypatch: pyt
     assert group.entry(0).broker == 2
     assert 0 < CHANGED_AT_MS / 1000 - group.started_at < 60
     assert past.notes == ("no hint for broker 3: no record of that time was sampled",)
+
+
+async def test_change_is_found_if_the_topics_arrived_before_the_brokers(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    past = await hint(monkeypatch, lambda at: at, has_brokers_first=False)
+    assert [group.entry(0).broker for group in past.groups] == [2]
 
 
 async def test_unchanged_epochs_vouch_only_from_the_first_record(monkeypatch: pytest.MonkeyPatch) -> None:
