@@ -13,10 +13,15 @@ import pytest
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.past.from_log import read_log_once
+from ktui.adapters.past.model import PastQuery
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
+from ktui.adapters.timeline.kinds import EventKind
 from tests.integration.event_stream import matches_event, seen, watching
 from tests.support.clients.independent import wait_until
+from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.commands import run_command
 from tests.support.programs.line_reader import Document
@@ -79,6 +84,24 @@ def test_past_has_the_injected_restarts_at_their_times_and_no_others(healed: San
         assert back[0] == broker
         assert restarted_at <= back[1] <= back_at
     assert next(each["kind"] for each in events if each.get("topic") == name) == "topic-created"
+
+
+def test_console_that_polls_reads_its_past_from_the_log_and_keeps_polling(healed: Sandbox) -> None:
+    if healed.zookeeper:
+        pytest.skip("ZooKeeper mode has no metadata log")
+    client = AdminClient({"bootstrap.servers": healed.bootstrap_servers, "log_level": 0})
+    before, after = (f"once-{uuid.uuid4().hex[:8]}" for _ in range(2))
+    client.create_topics([NewTopic(before, 1)])[before].result(SERVER_PATIENCE_S)
+    with Live(target(healed.bootstrap_servers)) as live:
+        live.wait(is_fully_loaded)
+        query = PastQuery(time.time())
+        client.create_topics([NewTopic(after, 1)])[after].result(SERVER_PATIENCE_S)
+        past = live.feed.submit(lambda cluster: read_log_once(cluster, query)).result(SERVER_PATIENCE_S)
+        snapshot = live.wait(lambda snapshot: snapshot.topics.get(after) is not None)
+    entries = (group.entry(index) for group in past.groups for index in range(group.size))
+    created = {entry.topic for entry in entries if entry.kind is EventKind.TOPIC_CREATED}
+    assert created & {before, after} == {before}
+    assert SourceName.METADATA_LOG not in snapshot.sources
 
 
 def test_cancellation_failure_and_drain_look_the_same_live_and_in_the_past(healed: Sandbox) -> None:

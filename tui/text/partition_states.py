@@ -4,9 +4,14 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.cluster.partition_states import State, TopicSummary, partition_state, summarize_topic
+from ktui.adapters.cluster.partition_states import (
+    State,
+    TopicSummary,
+    has_no_spare_replica,
+    partition_state,
+    summarize_topic,
+)
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.cluster.problems.spare_replicas import has_no_spare_replica
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.widgets.text.cells import TextRun, Tone

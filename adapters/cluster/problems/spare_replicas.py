@@ -5,20 +5,12 @@ from __future__ import annotations
 from typing import Final
 from weakref import WeakKeyDictionary
 
-from ktui.adapters.cluster.partitions import Column, column, joined_columns
+from ktui.adapters.cluster.partition_states import has_no_spare_replica
+from ktui.adapters.cluster.partitions import Column, joined_columns
 from ktui.adapters.cluster.replica_sets import smallest_set_size
-from ktui.adapters.cluster.topics import Topic, TopicChunk
+from ktui.adapters.cluster.topics import TopicChunk
 
 _by_chunk: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictionary()
-
-
-def fewest_replicas(topic: Topic) -> float:
-    """Return the replica count of the topic's smallest partition, or infinity if none is known."""
-    return smallest_set_size(column(topic.table, Column.REPLICAS))
-
-
-def has_no_spare_replica(topic: Topic) -> bool:
-    return not topic.is_deleting and fewest_replicas(topic) <= (topic.settings.min_isr or 1)
 
 
 def topics_without_spare_replica(chunk: TopicChunk) -> tuple[str, ...]:

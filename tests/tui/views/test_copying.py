@@ -22,6 +22,11 @@ def test_row_has_the_values_of_the_export_and_stays_one_line() -> None:
     assert values == ["505", "4096", ""]
 
 
+def test_list_is_copied_as_in_the_export() -> None:
+    names = (TextRun("", value=("a", "b")), TextRun("a"), TextRun(", +1"))
+    assert tab_separated(Row("key", (names,)), [ColumnSpec("groups", "GROUPS", 5)]) == "a b"
+
+
 @pytest.mark.slow
 async def test_problem_is_the_same_text_on_both_screens_at_any_size() -> None:
     copied = set()
