@@ -103,7 +103,7 @@ async def test_copied_table_row_includes_its_rate_but_no_sparkline() -> None:
         await ui.press("y")
         assert ui.app.clipboard.isascii()
         assert ui.app.clipboard.count("\t") > 4
-        assert int(ui.app.clipboard.split("\t")[5]) > 0  # messages per second
+        assert float(ui.app.clipboard.split("\t")[5]) > 0  # messages per second
 
 
 async def test_diagnosis_in_the_demo_blames_only_the_stuck_group_and_opens_its_record() -> None:
