@@ -24,27 +24,12 @@ from ktui.tui.console.saved.history import join_past, join_runs
 from ktui.tui.console.saved.run import Run
 from ktui.tui.text.events import short_outcome, summarize_event_group
 from ktui.tui.text.past_events import describe_coverage, full_history_advice
-from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
+from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, without
 from tests.tui.builders import NOW, kraft, small
 from tests.tui.builders import topic as cluster_topic
 from tests.tui.harness import Console, console
+from tests.tui.past_builders import ORDERS, QUIET, outage
 from tests.tui.rate_builders import rates
-
-ORDERS = topic("orders")
-QUIET = Past(PastSource.METADATA_LOG, NOW - 3600, NOW, unknown=("old values",))
-
-
-def outage(*, heals: bool = True) -> Past:
-    """Return a past in which broker 2 was down from ten to five minutes ago."""
-    cluster = ScriptedCluster(LOG)
-    cluster.now = NOW - 600
-    cluster.load(ORDERS)
-    cluster.apply(cluster.brokers(1, 3), cluster.topics(without(ORDERS, 2)))
-    cluster.wait(300)
-    if heals:
-        cluster.apply(cluster.brokers(1, 2, 3), cluster.topics(ORDERS))
-    cluster.wait(10)
-    return replace(QUIET, groups=cluster.event_groups)
 
 
 @asynccontextmanager

@@ -7,10 +7,9 @@ import pytest
 from ktui.tui.exports.table_file import tab_separated
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun
-from tests.tui.builders import kraft, small, topic
+from tests.tui.builders import kraft, small, topic, without_broker_2
 from tests.tui.harness import console
 from tests.tui.rate_builders import rates
-from tests.tui.views.overview.test_panels import without_broker_2
 
 
 def test_row_has_the_values_of_the_export_and_stays_one_line() -> None:

@@ -3,18 +3,29 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import Any
 
 import pytest
 
 from ktui.adapters.cluster.events import SourceName, Stamp
+from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.tui.views.overview.event_panel import event_panel
+from ktui.tui.views.overview.facts import OverviewFacts
+from ktui.widgets.panels.panel import Panel
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, kraft, partition, small, topic
-from tests.tui.console.test_past_events import outage
-from tests.tui.views.overview.test_panels import facts, lines
+from tests.tui.past_builders import outage
+
+
+def facts(snapshot: ClusterSnapshot, **fields: Any) -> OverviewFacts:
+    return OverviewFacts(snapshot, NOW, **fields)
+
+
+def lines(panel: Panel) -> list[str]:
+    return [plain(row.line).strip() for row in panel.rows]
 
 
 def event(kind: EventKind, at: float, **fields: str) -> EventGroup:
