@@ -525,9 +525,12 @@ class CommandDispatcher:
 
     def _copy_selection(self) -> None:
         """Copy the view's selected text to the clipboard and confirm it."""
+        from ktui.tui.views.problems.chat_text import chat_text
+
         view = self._host.pages.view
         state = self._host.state
-        text = view.clipboard_text()
+        problem = view.clipboard_problem()
+        text = view.clipboard_text() if problem is None else chat_text(problem, state)
         name = view.clipboard_name()
         previous, at = self._copied_row
         self._copied_row = name, state.monotonic()

@@ -18,6 +18,7 @@ from textual.worker import Worker, WorkerState
 from ktui.adapters.cluster.model import CUT_OFF_FAULT, LISTED_AS_PROBLEMS, BrokerState, ReadFailure
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import Problem
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location
@@ -353,6 +354,10 @@ class View(Vertical):
         """Return the topics marked in this view, whose partition history is kept even while they are not visible."""
         selection = self.current_selection()
         return selection.topics or tuple(selection.partitions) if selection.is_marked else ()
+
+    def clipboard_problem(self) -> Problem | None:
+        """Return the selected problem, if any. The copy command takes its details in place of `clipboard_text`."""
+        return None
 
     def clipboard_text(self) -> str | None:
         """Return the text for the copy command, or None if there is nothing to copy."""

@@ -123,11 +123,12 @@ class EventsView(DetailedTableView):
         listed = self.table.model.count
         rows = (free - listed) // 2 if listed else free  # The other half is for the details.
         width = self.size.width
-        past = list(filter(None, (past_line(state, width), replay_pointer() if self._is_recorded else ())))
+        replay = [replay_pointer()] if self._is_recorded else []
         # Current changes matter more than the details, which give up a line for the past if needed.
-        height = self._hint_height() - len(past[1:])
+        height = self._hint_height() - len(replay)
         current = changes_elsewhere(state, rows, width, height) if self._broker is None else []
-        lines = [*current, *past]
+        past = past_line(state, width)
+        lines = [*current, *([past] if past else []), *replay]
         if self._hint_panel.display != bool(lines):
             self._hint_panel.display = bool(lines)
         self._hint_panel.show(lines)

@@ -11,7 +11,7 @@ from textual.widget import Widget
 from ktui.adapters.cluster.model import DiskSizes, ReadFailure
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.snapshot import GroupInterest
-from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
@@ -29,6 +29,7 @@ from ktui.tui.text.read_failures import group_by_cause, is_silence, is_zookeeper
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
+from ktui.tui.views.overview.copying import selected_problem, selected_text
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
 from ktui.tui.views.overview.group_panel import groups_to_poll
 from ktui.tui.views.overview.health_panel import MAX_OTHER_PROBLEMS
@@ -294,8 +295,9 @@ class OverviewView(View):
         else:
             super().run_command(name)
 
-    def clipboard_text(self) -> str | None:
-        """Return the selected problem with its details, or else the selected row or panel, uncut."""
-        from ktui.tui.views.overview.copied_text import copied_text
+    def clipboard_problem(self) -> Problem | None:
+        return selected_problem(self.state.problems, self._board.placed, self._board.selected)
 
-        return copied_text(self.state, self._collect_facts(), self._board.placed, self._board.selected)
+    def clipboard_text(self) -> str:
+        """Return the selected row or panel, uncut."""
+        return selected_text(self._collect_facts(), self._board.placed, self._board.selected)

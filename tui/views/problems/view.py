@@ -47,7 +47,6 @@ from ktui.tui.views.problems import by_topic as topic_problems
 from ktui.tui.views.problems import problem_rows
 from ktui.tui.views.problems import rows as problems
 from ktui.tui.views.problems.affected_clients import KnownClients
-from ktui.tui.views.problems.chat_text import chat_text
 from ktui.tui.views.problems.details import (
     detail_lines,
     impacted_broker,
@@ -454,10 +453,8 @@ class ProblemsView(DetailedTableView):
         is_listed = isinstance(self.table.model, problem_rows.ProblemListRows)
         return self.state.problems.by_key.get(str(key)) if is_listed and key is not None else None
 
-    def clipboard_text(self) -> str | None:
-        """Return the selected problem with its details, or the rows of the other tables."""
-        problem = self._selected_problem
-        return super().clipboard_text() if problem is None else chat_text(problem, self.state)
+    def clipboard_problem(self) -> Problem | None:
+        return self._selected_problem
 
     def current_selection(self) -> Selection:
         """Return the marked topics or partitions, or else the resource that the row under the cursor is about."""
