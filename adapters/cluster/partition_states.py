@@ -18,7 +18,6 @@ from ktui.adapters.cluster.partitions import NO_LEADER, Column, Partition, colum
 from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui.adapters.cluster.problems.stalls import Stalls, count_stalled
-from ktui.adapters.cluster.replica_sets import smallest_set_size
 from ktui.adapters.cluster.topics import Topic, table_to_classify
 
 
@@ -135,15 +134,6 @@ def problem_partitions(topic: Topic, stalls: Stalls | None) -> list[int]:
     """Return the indexes of the topic's partitions that are stalled or have a class other than OK, in order."""
     unhealthy = [index for index, _ in topic.unhealthy_partitions()] if topic.health.unhealthy else []
     return sorted({*unhealthy, *stalled_partitions(topic, stalls)}) if stalls else unhealthy
-
-
-def fewest_replicas(topic: Topic) -> float:
-    """Return the replica count of the topic's smallest partition, or infinity if none is known."""
-    return smallest_set_size(column(topic.table, Column.REPLICAS))
-
-
-def has_no_spare_replica(topic: Topic) -> bool:
-    return not topic.is_deleting and fewest_replicas(topic) <= (topic.settings.min_isr or 1)
 
 
 def summarize_topic(topic: Topic, stalls: Stalls | None) -> TopicSummary:

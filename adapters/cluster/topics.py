@@ -567,3 +567,12 @@ def _sort_in_batches(names: list[str]) -> Iterator[str]:
 
 def _split_into_chunks(ordered: list[Topic]) -> list[TopicChunk]:
     return [TopicChunk(tuple(ordered[i : i + CHUNK_SIZE])) for i in range(0, len(ordered), CHUNK_SIZE)]
+
+
+def fewest_replicas(topic: Topic) -> float:
+    """Return the replica count of the topic's smallest partition, or infinity if none is known."""
+    return smallest_set_size(column(topic.table, Column.REPLICAS))
+
+
+def has_no_spare_replica(topic: Topic) -> bool:
+    return not topic.is_deleting and fewest_replicas(topic) <= (topic.settings.min_isr or 1)

@@ -7,13 +7,12 @@ from typing import Final
 from ktui.adapters.cluster.partition_states import (
     State,
     TopicSummary,
-    has_no_spare_replica,
     partition_state,
     summarize_topic,
 )
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.problems.stalls import Stalls
-from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.cluster.topics import Topic, has_no_spare_replica
 from ktui.widgets.text.cells import TextRun, Tone
 
 STATE_TEXTS: Final = {

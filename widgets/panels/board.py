@@ -102,10 +102,6 @@ class PanelBoard(Widget, can_focus=True):
         """Select the item with this key. Raises ValueError if there is none."""
         self._select(self.keys.index(key))
 
-    def text(self) -> str:
-        """Return the displayed panels as plain text."""
-        return "\n".join(strip.text.rstrip() for strip in self._strips)
-
     # Drawing
 
     def render_line(self, y: int) -> Strip:

@@ -11,13 +11,12 @@ from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster.deletions import find_deletion_blockers
 from ktui.adapters.cluster.model import SHARED_ADDRESS, BrokerState, ClusterSnapshot, Mode
-from ktui.adapters.cluster.partition_states import fewest_replicas
 from ktui.adapters.cluster.partitions import Column, column, joined_columns
 from ktui.adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys
 from ktui.adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
 from ktui.adapters.cluster.problems.spare_replicas import topics_without_spare_replica
 from ktui.adapters.cluster.replica_sets import lookup_replicas, may_have_single_replica
-from ktui.adapters.cluster.topics import Topic, TopicChunk
+from ktui.adapters.cluster.topics import Topic, TopicChunk, fewest_replicas
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import (
     Problem,

@@ -5,10 +5,9 @@ from __future__ import annotations
 from typing import Final
 from weakref import WeakKeyDictionary
 
-from ktui.adapters.cluster.partition_states import has_no_spare_replica
 from ktui.adapters.cluster.partitions import Column, joined_columns
 from ktui.adapters.cluster.replica_sets import smallest_set_size
-from ktui.adapters.cluster.topics import TopicChunk
+from ktui.adapters.cluster.topics import TopicChunk, has_no_spare_replica
 
 _by_chunk: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictionary()
 

@@ -39,7 +39,7 @@ async def test_dashboard_panels_are_drawn_side_by_side() -> None:
     async with app.run_test(size=(40, 6)) as pilot:
         app.board.show((LEFT, RIGHT, FOOT))
         await pilot.pause()
-        assert app.board.text().splitlines() == [
+        assert [strip.text.rstrip() for strip in app.board._strips] == [
             "╭─ left ── notes ─╮ ╭─ right ─ notes ─╮".replace("── notes", "─── notes"),
             "│▌left 0           │ │ right 0         │",
             "│ left 1           │ │ right 1         │",

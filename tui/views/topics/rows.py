@@ -9,11 +9,11 @@ from typing import Final, NamedTuple, Protocol
 from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.partition_states import State, TopicSummary, are_all_ok, has_no_spare_replica
+from ktui.adapters.cluster.partition_states import State, TopicSummary, are_all_ok
 from ktui.adapters.cluster.problems.spare_replicas import topics_without_spare_replica
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
-from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap, has_no_spare_replica
 from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates.long_means import bytes_per_day
