@@ -24,13 +24,13 @@ _DRAWING: Final = re.compile("[ \u2500-\u259f\u2800-\u28ff]{2,}")
 def selected_problem(
     problems: ProblemsSnapshot, placed: Sequence[PlacedPanel], selected: Hashable
 ) -> Problem | None:
-    """Return the problem of the selected row in the health panel. Rows that name no other one describe the worst."""
+    """Return the problem of the selected row in the health panel. Rows that name no other one describe the first."""
     if not (isinstance(selected, RowLink) and _selected_lines(placed[0].panel, selected)):
         return None
     if isinstance(selected.row, str) and (problem := problems.by_key.get(selected.row)):
         return problem
     located = (each for each in problems.counted_problems if problem_location(each) == selected.place)
-    return next(located, problems.worst)
+    return next(located, problems.leading)
 
 
 def selected_text(facts: OverviewFacts, placed: Sequence[PlacedPanel], selected: Hashable) -> str:
