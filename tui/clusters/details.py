@@ -63,8 +63,8 @@ def _figures_line(summary: ClusterSummary) -> Line:
 
 
 def _other_problem_lines(summary: ClusterSummary, limit: int) -> list[Line]:
-    """Return up to `limit` lines for unknown checks and for all problems except the worst, which the cluster's
-    row shows.
+    """Return up to `limit` lines for unknown checks and for all problems except the one in the
+    cluster's row.
     """
     lines = [_problem_line(problem) for problem in summary.other_problems[:limit]]
     if summary.problems.not_known:
@@ -99,17 +99,17 @@ def _recent_event_lines(
 
 def _next_step_line(summary: ClusterSummary, key: KeyLookup) -> Line:
     """Return the suggested next step for a cluster, including the keys that open its console, or an empty line."""
-    worst = summary.worst
+    problem = summary.leading
     if summary.reported_period is not None:
         return ()
-    if worst is not None:
-        if worst.next is SuggestedAction.WAIT or next_step(worst).command is None:
-            return next_step_phrase(worst, key)
+    if problem is not None:
+        if problem.next is SuggestedAction.WAIT or next_step(problem).command is None:
+            return next_step_phrase(problem, key)
         first = (TextRun("enter", Tone.KEY), TextRun(", then "), TextRun(key("problems"), Tone.KEY))
         return (
             first
-            if worst.next is SuggestedAction.INVESTIGATE
-            else (*first, TextRun(", then "), *next_step_phrase(worst, key))
+            if problem.next is SuggestedAction.INVESTIGATE
+            else (*first, TextRun(", then "), *next_step_phrase(problem, key))
         )
     if summary.health in (ClusterHealth.SILENT, ClusterHealth.BAD_PROFILE):
         return (

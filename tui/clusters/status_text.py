@@ -7,7 +7,7 @@ from typing import Final
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.watch.day import HealthState
 from ktui.tui.clusters.summary import NEEDS_LOGIN, ClusterHealth, ClusterSummary, health_since
-from ktui.tui.problems.descriptions import describe_effect, problem_title
+from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title
 from ktui.tui.problems.fitted_title import fit_problem_title
 from ktui.tui.problems.verdict import NOT_YET, format_unknown_areas, snoozed_root_problems
 from ktui.tui.text.formats import UNKNOWN, age, number
@@ -43,8 +43,9 @@ def status_line(summary: ClusterSummary, times: TimeFormatter, now: float, width
         return TextRun(safe(summary.reported_period.summary or "problem reported"), tone), TextRun(
             duration, tone
         )
-    if summary.worst is not None:
-        return (TextRun(fit_problem_title(summary.worst, width - text_width(duration)) + duration, tone),)
+    if summary.leading is not None:
+        title = fit_problem_title(summary.leading, width - text_width(duration))
+        return (TextRun(title + duration, SEVERITY_TONE[summary.leading.severity]),)
     match summary.health:
         case ClusterHealth.NEEDS_LOGIN:
             return (TextRun(LOGIN_PROMPT, Tone.ACCENT),)
@@ -88,9 +89,9 @@ def status_detail(summary: ClusterSummary) -> str:
         return "reported by ktui watch" + (
             f"; {LOGIN_PROMPT}" if summary.failure_label == NEEDS_LOGIN else ""
         )
-    if summary.worst is None:
+    if summary.leading is None:
         return safe(summary.reason) if summary.health <= ClusterHealth.BAD_PROFILE else ""
-    impact = describe_effect(summary.worst.impact) or safe(summary.worst.reason or "")
+    impact = describe_effect(summary.leading.impact) or safe(summary.leading.reason or "")
     others = summary.other_problems
     more = and_more(len(others) - 1)
     return "; ".join(filter(None, (impact, f"also {problem_title(others[0])}{more}" if others else "")))

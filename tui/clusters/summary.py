@@ -85,10 +85,14 @@ class ClusterSummary:
         return self.problems.worst if self.is_responding else None
 
     @property
+    def leading(self) -> Problem | None:
+        """Return the problem that the cluster's row names, as its console does. The health follows `worst`."""
+        return self.problems.leading if self.is_responding else None
+
+    @property
     def other_problems(self) -> list[Problem]:
-        """Return the problems that count besides the worst, most urgent first."""
-        worst = self.problems.worst
-        return [problem for problem in self.problems.counted_problems if problem is not worst]
+        """Return the problems that count besides the leading one. The worst is first, since it explains the health."""
+        return sorted(self.problems.counted_problems[1:], key=lambda problem: problem is not self.worst)
 
     @property
     def needs_attention(self) -> bool:
@@ -131,7 +135,7 @@ def merge_watcher_history(summary: ClusterSummary, watcher: HealthHistory, now: 
 
 
 def health_since(summary: ClusterSummary, now: float) -> tuple[float | None, bool]:
-    """Return when the current health state began, or None, and whether it may have begun earlier.
+    """Return when the leading problem or the health state began, or None, and whether it may have begun earlier.
 
     The time comes from the best source: the problem itself or one of the two histories.
     """
@@ -139,16 +143,16 @@ def health_since(summary: ClusterSummary, now: float) -> tuple[float | None, boo
         return state_began_at(
             summary.watcher, now, summary.reported_period.state, summary.reported_period.key
         ) or (None, True)
-    worst = summary.worst
+    problem = summary.leading
     state = HISTORY_STATES.get(summary.health)
-    if worst is not None and not worst.is_at_least:
-        return worst.since, False
-    key = None if worst is None else worst.key
-    candidates = [] if worst is None or worst.since is None else [(worst.since, True)]
+    if problem is not None and not problem.is_at_least:
+        return problem.since, False
+    key = None if problem is None else problem.key
+    candidates = [] if problem is None or problem.since is None else [(problem.since, True)]
     candidates += filter(
         None, (state_began_at(day, now, state, key) for day in (summary.day, summary.watcher))
     )
-    if worst is None and state is HealthState.HEALTHY:
+    if problem is None and state is HealthState.HEALTHY:
         # Either history may contain a problem that the other missed.
         recent = (period for day in (summary.day, summary.watcher) for period in day.periods[-2:])
         ended = max(

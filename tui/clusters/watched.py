@@ -235,7 +235,7 @@ class WatchedCluster:
             feed.cluster.set_pace(1.0)
         if not self._is_lent and not self._is_slow:
             self._advance_initial_poll(feed, summary)
-        if (summary.health, worst and worst.key) != (before.health, before.worst and before.worst.key):
+        if _headline_key(summary) != _headline_key(before):
             self._on_update()
 
     def _is_first_login_rejected(self, feed: Feed) -> bool:
@@ -364,6 +364,11 @@ def _set_group_cycle(cluster: LiveCluster, cycle_s: float) -> None:
     """Set the minimum duration of one poll cycle over the cluster's groups."""
     cluster.groups.rounds.least_s = cycle_s
     cluster.groups.idle_step_s = IDLE_STEP_S * cycle_s / MIN_CYCLE_S
+
+
+def _headline_key(summary: ClusterSummary) -> tuple[object, ...]:
+    """Return what must be redrawn at once if it changes."""
+    return summary.health, *(problem and problem.key for problem in (summary.leading, summary.worst))
 
 
 def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:

@@ -89,7 +89,7 @@ def drawn(glances: list[ClusterSummary], size: tuple[int, int], selected: str | 
     return [plain(one.line).rstrip() for one in lines]
 
 
-ALL = [responding("dev"), silent("test"), responding("eu", MISSING), responding("staging", STUCK, MISSING)]
+ALL = [responding("dev"), silent("test"), responding("eu", MISSING), responding("staging", MISSING, STUCK)]
 
 
 @pytest.mark.parametrize("size", [(80, 23), (160, 44)])
@@ -97,13 +97,18 @@ def test_clusters_are_sorted_worst_first_and_healthy_last(size: tuple[int, int])
     lines = drawn(ALL, size)
     rows = [" ".join(line[:48].split()) for line in lines[3:10] if line[1] != " "]
     assert rows == [
-        "✕ staging group invoices is stuck (3h)",
+        "✕ staging broker 4 is down (12m)",
         "▲ eu broker 4 is down (12m)",
         "? test not responding since 11:30:00",
         "● dev healthy",
     ]
     assert "2 need attention   1 unknown" in lines[0]
-    assert lines[4].strip() == "lag 12; also broker 4 is down"
+    assert lines[4].endswith("; also group invoices is stuck")
+    assert any("Next: start broker 4" in line for line in lines)
+
+
+def test_next_step_for_a_group_leads_through_the_console() -> None:
+    lines = drawn([responding("staging", STUCK)], (80, 23))
     assert any("Next: enter, then 5, then press W to diagnose" in line for line in lines)
 
 

@@ -57,7 +57,7 @@ def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     "--all",
     "is_all",
     is_flag=True,
-    help="List all problems.  [default: the worst 20, or the worst 1,000 partitions with --json]",
+    help="List all problems.  [default: the first 20, or the worst 1,000 partitions with --json]",
 )
 @click.option(
     "--watch",
@@ -101,7 +101,7 @@ def status(
 ) -> None:
     """Check cluster health (exits 1 if unhealthy).
 
-    Lists problems, worst first, followed by the mode, controller, brokers and partitions.
+    Lists problems, cluster failures first, followed by the mode, controller, brokers and partitions.
 
     Exits 0 if the cluster is healthy or has only warnings. Exits 1 for any critical problem, and if a broker with
     replicas is down or refuses connections, or a connector has failed (with --kafka-connect). Problems that the

@@ -97,18 +97,22 @@ class ProfileStatus:
 
     @property
     def worst(self) -> Problem | None:
-        """Return the worst problem, or None if there is none.
+        """Return the most severe problem, or None if there is none."""
+        return self._with_start(self.report.wrong.worst) if self.report else None
 
-        If the cluster cannot say when the problem began, the start time comes from the history of `ktui watch`,
-        if there is one.
-        """
-        worst = None if self.report is None else self.report.wrong.worst
-        if worst is None or not worst.is_at_least:
-            return worst
+    @property
+    def leading(self) -> Problem | None:
+        """Return the problem that `ktui status` lists first, or None if there is none."""
+        return self._with_start(self.report.wrong.leading) if self.report else None
+
+    def _with_start(self, problem: Problem | None) -> Problem | None:
+        """Take a problem's start time from the history of `ktui watch`, if the cluster cannot say when it began."""
+        if problem is None or not problem.is_at_least:
+            return problem
         start = state_began_at(
-            read_health_history(self.profile.name), time.time(), HealthState(worst.severity), worst.key
+            read_health_history(self.profile.name), time.time(), HealthState(problem.severity), problem.key
         )
-        return worst if start is None else replace(worst, since=start[0], is_at_least=start[1])
+        return problem if start is None else replace(problem, since=start[0], is_at_least=start[1])
 
     @property
     def state(self) -> str:
@@ -307,17 +311,15 @@ def _status_row(status: ProfileStatus) -> tuple[str, ...]:
         return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(status.error or ""))
     snapshot = status.report.snapshot
     problems = status.report.wrong
-    worst = status.worst
-    summary = (
-        []
-        if worst is None
-        else [": ".join(filter(None, (problem_title(worst), describe_effect(worst.impact))))]
-    )
-    summary += (
-        [f"{counted(len(problems.counted_problems) - 1, 'more problem')}"]
-        if len(problems.counted_problems) > 1
-        else []
-    )
+    first_problem = status.leading
+    summary = []
+    if first_problem is not None:
+        effect = describe_effect(first_problem.impact)
+        summary.append(": ".join(filter(None, (problem_title(first_problem), effect))))
+    if others := problems.counted_problems[1:]:
+        critical = sum(problem.severity is Severity.RED for problem in others)
+        note = "" if problems.leading is problems.worst else f" ({number(critical)} critical)"
+        summary.append(counted(len(others), "more problem") + note)
     summary += [f"unknown: {format_unknown_areas(problems)}"] if problems.not_known else []
     brokers = _broker_counts(status.report)
     no_controller = "none" if snapshot.has_no_controller else UNKNOWN
@@ -326,6 +328,6 @@ def _status_row(status: ProfileStatus) -> tuple[str, ...]:
         UNKNOWN if brokers["up"] is None else "{up}/{known}".format_map(brokers),
         no_controller if snapshot.controller is None else str(snapshot.controller.id),
         number(partition_counts(snapshot)["partitions"]),
-        "" if worst is None else problem_duration(worst, time.time()),
+        "" if first_problem is None else problem_duration(first_problem, time.time()),
         "; ".join(summary),
     )

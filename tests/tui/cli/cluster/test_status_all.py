@@ -7,12 +7,16 @@ import os
 import subprocess
 from itertools import islice
 from pathlib import Path
+from types import SimpleNamespace
 
 import click
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cli.cluster import status_all
 from ktui.tui.cli.root import command_line
 from tests.support.clusters.compatible import mock_cluster
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
@@ -20,6 +24,7 @@ from tests.support.network.non_kafka_servers import black_hole, closed_port
 from tests.support.patience import PROCESS_PATIENCE_S, SHORT_TIMEOUT_S
 from tests.support.programs.terminal import ktui
 from tests.tui.cli.cluster.status_runner import status
+from tests.tui.clusters import test_page
 from tests.tui.clusters.known_clusters import TYPED_PASSWORD, profile
 
 NOTHING_OPTIONAL = dict.fromkeys(OPTIONAL, MISSING)
@@ -178,3 +183,14 @@ def test_all_profiles_status_watch_keeps_reporting_one_cluster_while_another_han
             finally:
                 process.kill()
     assert [(one["profile"], one["error"]) for one in first_loaded] == [("b", "no response yet"), ("a", None)]
+
+
+def test_row_names_a_failed_broker_while_the_state_and_the_json_follow_the_worst_problem() -> None:
+    problems = ProblemsSnapshot((test_page.MISSING, test_page.STUCK))
+    cluster = status_all.ProfileStatus(SimpleNamespace(name="prod", environment=None))
+    cluster.record_result(SimpleNamespace(snapshot=ClusterSnapshot(), wrong=problems))
+    row = status_all._status_row(cluster)
+    assert row[2] == "red"
+    assert row[-1].startswith("broker 4 is down")
+    assert row[-1].endswith("; 1 more problem (1 critical)")
+    assert status_all._profile_document(cluster)["worst"]["kind"] == "group-stuck"
