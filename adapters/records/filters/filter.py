@@ -82,6 +82,8 @@ class Filter:
     text: str = ""
     """The filter as the user typed it, for display."""
     interpreter: Interpreter | None = field(default=None, compare=False, repr=False)
+    absolute_text: str = field(default="", compare=False, repr=False)
+    """The parsed text with its times in UTC, so that they mean the same in any zone and on any day."""
 
     @cached_property
     def needles(self) -> tuple[bytes, ...]:

@@ -34,6 +34,7 @@ import re
 from datetime import UTC, tzinfo
 from typing import Final
 
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.key_words import is_comparison, key_filter_for
@@ -58,22 +59,31 @@ def parse_filter(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Filter:
 
     Relative times such as `-5m` count from `now_ms`, and times without a zone are in `zone`.
     """
+    scanner = FilterScanner(text)
     try:
-        result = _FilterParser(text, TimeContext(now_ms, zone)).parse_all()
+        result = _FilterParser(scanner, TimeContext(now_ms, zone)).parse_all()
     except ValueError as error:
         if is_comparison(word := text.strip()) and (key_filter := key_filter_for(word)):
             error.args = (f"{error}; for a key, write {key_filter}",)
         raise
     if result.contradiction is not None:
         raise ValueError(result.contradiction)
-    return Filter(result.conditions, result.partitions, text.strip())
+    return Filter(result.conditions, result.partitions, text.strip(), absolute_text=_with_utc_times(scanner))
+
+
+def _with_utc_times(scanner: FilterScanner) -> str:
+    """Return the scanned text with each `time` operand as a date and time in UTC."""
+    text = scanner.text
+    for start, end, at_ms in reversed(scanner.times):
+        text = f'{text[:start]}"{format_timestamp_ms(at_ms, UTC)}"{text[end:]}'
+    return text.strip()
 
 
 class _FilterParser:
     """A recursive descent parser for the filter language."""
 
-    def __init__(self, text: str, now: TimeContext) -> None:
-        self._scanner = FilterScanner(text)
+    def __init__(self, scanner: FilterScanner, now: TimeContext) -> None:
+        self._scanner = scanner
         self._now = now
         self._depth = 0
         self._connective = ""

@@ -37,6 +37,8 @@ class FilterScanner:
         self.position = 0
         self.depth = 0
         """The number of open parentheses."""
+        self.times: list[tuple[int, int, int]] = []
+        """The start and end in the text of each time that has been read, and its value in epoch milliseconds."""
 
     def skip_whitespace(self) -> None:
         while self.text[self.position : self.position + 1].isspace():

@@ -284,12 +284,14 @@ def _parse_time_condition(scanner: FilterScanner, operator: str, now: TimeContex
     """Parse the operand of a `time` comparison into a time range condition."""
     if operator not in (">=", ">", "<", "<="):
         raise ValueError("time only supports >=, >, < and <=, as in time>=-5m")
+    start = scanner.position
     quoted = scanner.read_quoted()
     at_ms = (
         _parse_unquoted_time(scanner, operator, now)
         if quoted is None
         else parse_record_time_ms(unquote(quoted), *now)
     )
+    scanner.times.append((start, scanner.position, at_ms))
     if operator in (">", "<="):
         at_ms += 1
     return c.InTimeRange(since=at_ms) if operator[0] == ">" else c.InTimeRange(until=at_ms)

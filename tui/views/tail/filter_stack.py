@@ -30,6 +30,11 @@ class FilterStack:
         """Return the text for the title, with brackets around each of several filters."""
         return " ".join(f"[{each.text}]" for each in self.filters) if self.filters[1:] else self.combined.text
 
+    @property
+    def linked_text(self) -> str:
+        """Return the text for a link, which someone may open in another zone, or tomorrow."""
+        return " ".join(each.absolute_text or each.text for each in self.filters)
+
     def add(self, new: Filter) -> FilterStack:
         """Add a filter. It replaces those that it contradicts, such as a search for another key, or widens."""
         if not new.text:

@@ -627,7 +627,7 @@ class TailView(View):
     def linked_location(self, place: Location) -> Location:
         if place.screen != ScreenName.TAIL or not self._topic:
             return place
-        return Location(ScreenName.TAIL, self._topic, self.filter_text or None, self._linked_start)
+        return Location(ScreenName.TAIL, self._topic, self._filters.linked_text or None, self._linked_start)
 
     def filter_prompt(self) -> str:
         return self._filter_draft or self.filter_text

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from datetime import timedelta, timezone
+
 import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
-from ktui.tui.actions.paths import location_path
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.tui.actions.paths import location_path, parse_location
 from tests.tui.views.tailing import screen_of, tail_of
 
 pytestmark = pytest.mark.slow
@@ -37,3 +40,17 @@ async def test_link_has_the_current_filter(tails):
             assert (
                 location_path(screen_of(ui).linked_location(ui.app.page_stack.here)) == f"/tail/orders{query}"
             )
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["time>=03:40", 'paid time > yesterday 03:40:00.250 value*=1 (time<="2h ago"||key=time)', "!time<-5m x"],
+)
+async def test_linked_filter_selects_the_same_times_in_another_zone_on_another_day(tails, text):
+    async with tail_of(tails) as ui:
+        screen_of(ui).set_filter(text)
+        assert screen_of(ui).filter_text == text
+        link = location_path(screen_of(ui).linked_location(ui.app.page_stack.here))
+        later_ms = round((screen_of(ui).state.now() + 3 * 86_400) * 1000)
+        opened = parse_filter(parse_location(link).aspect, later_ms, timezone(timedelta(hours=9)))
+        assert opened.conditions == screen_of(ui)._filters.combined.conditions
