@@ -12,7 +12,7 @@ from textual.widget import Widget
 
 from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone, line
-from ktui.widgets.text.fitting import fit_line
+from ktui.widgets.text.fitting import fit_line, wrap_line
 from ktui.widgets.text.painting import build_strip, line_strip
 from ktui.widgets.text.tones import ToneStyles, tone_css
 
@@ -176,8 +176,12 @@ class TailLines(Widget, can_focus=True):
         """Return the strip for screen line `y`, highlighted if it is under the cursor."""
         number = self._top + y
         if number >= self._shown.end:
-            text = self.empty_text if y == 0 and self._shown.end == self._shown.first else ""
-            return line_strip(line(TextRun(" " * GUTTER), TextRun(text, Tone.MUTED)), width, self._tones)
+            is_empty = self._shown.end == self._shown.first
+            message = line(TextRun(self.empty_text, Tone.MUTED))
+            rows = wrap_line(message, width - GUTTER) if is_empty else ()
+            return line_strip(
+                (TextRun(" " * GUTTER), *(rows[y] if y < len(rows) else ())), width, self._tones
+            )
         content = self._shown.line(number)
         if not self.is_following and number == self._cursor:
             marked = (TextRun(SELECTED_MARK, Tone.MARK), TextRun(" "), *fit_line(content, width - GUTTER))

@@ -37,3 +37,10 @@ def test_search_for_a_pasted_object_says_how_to_search_values() -> None:
     view = TailSnapshot(spec, state=TailState.WAITING, counts=TailCounts(seen=10), places=places)
     advice = empty_list_message(view, "b").rpartition("write ")[2].removesuffix(".")
     assert parse_filter(advice.replace("{…}", value), 0).matches(record(0, value=value.encode()))
+
+
+def test_search_for_a_structured_key_still_says_that_older_records_were_not_searched() -> None:
+    spec = TailSpec("orders", start=LastRecords(20), filter=parse_filter('{"id": 7}', 0))
+    places = (PartitionPosition(0, start=5, position=10, end=10, is_read=True),)
+    view = TailSnapshot(spec, state=TailState.WAITING, counts=TailCounts(seen=5), places=places)
+    assert "b to search further back" in empty_list_message(view, "b")

@@ -213,3 +213,10 @@ async def test_empty_tail_list_stays_in_follow_mode_when_the_user_presses_up() -
         app.lines.action_move(-1)
         app.lines.show(Numbered(0, 100))
         assert (app.lines.is_following, app.lines.cursor) == (True, 99)
+
+
+async def test_long_placeholder_text_is_wrapped() -> None:
+    async with tail() as (app, _):
+        app.lines.empty_text = text = "No matches. " * (app.lines.size.width // 12) + "Here is some advice."
+        app.lines.show(Numbered(7, 7))
+        assert " ".join(words(app.lines)) == text

@@ -532,10 +532,11 @@ def empty_list_message(view: TailSnapshot, key: str) -> str:
     no_matches = f"No matches in {counted(view.counts.seen, 'record')}"
     if view.has_suspect:
         return f"{no_matches}, but a stored key resembles the search key."
-    if view.spec.filter.text.startswith("{"):
-        return f"{no_matches}: an object is compared with the keys. To search values, write value*='{{…}}'."
+    is_object = view.spec.filter.text.startswith("{")
+    hint = " An object is compared with the keys. To search values, write value*='{…}'." if is_object else ""
     if account.of_kind(GapKind.UNDECODED):
-        return f"{no_matches}, but some could not be compared with the filter."
+        return f"{no_matches}, but some could not be compared with the filter.{hint}"
     if isinstance(start, Earliest) or account.starts_at_beginning:
-        return f"{no_matches} (searched from the beginning). Waiting for more."
-    return f"{no_matches} ({safe(describe_start(start))}). Press {key} to search further back, or wait for new records."
+        return f"{no_matches} (searched from the beginning). Waiting for more.{hint}"
+    advice = f"Press {key} to search further back, or wait for new records."
+    return f"{no_matches} ({safe(describe_start(start))}). {advice}{hint}"
