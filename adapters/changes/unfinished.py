@@ -41,7 +41,7 @@ class UnfinishedChanges:
     def reminder(self, operation: str, cluster_id: str | None, subject: ChangeSubject) -> str | None:
         """Return a warning if the latest attempt at this operation on any of these resources has no result."""
         with suppress(OSError):
-            version = operation, cluster_id, self._audit.path.stat().st_size
+            version = operation, cluster_id, subject.kind, self._audit.path.stat().st_size
             if version != self._read_for:
                 self._read_for = version
                 self._intents = self._read(operation, cluster_id, subject)

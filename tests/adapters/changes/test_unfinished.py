@@ -9,7 +9,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from ktui.adapters.changes.audit import AuditIntent, AuditLog
-from ktui.adapters.changes.change import ChangeSubject
+from ktui.adapters.changes.change import ChangeSubject, SubjectKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.delete_topic import DeleteTopic
 from ktui.adapters.changes.unfinished import UnfinishedChanges
@@ -59,3 +59,12 @@ async def test_plan_warns_about_a_killed_attempt(tmp_path):
     intent = AuditIntent(plan.operation.name, plan.subject, {}, plan.cluster_id)
     earlier(tmp_path / "audit.jsonl", days=1).write_intent(intent)
     assert (await executor.plan(DeleteTopic("a"))).warnings[0].startswith("An earlier attempt")
+
+
+def test_plan_for_another_kind_of_resource_neither_hides_nor_takes_the_reminder(tmp_path):
+    audit = earlier(tmp_path / "audit.jsonl", days=1)
+    topic, broker = ChangeSubject.topics("1"), ChangeSubject(SubjectKind.BROKER, ("1",))
+    audit.write_intent(AuditIntent("alter-configs", topic, {}, "one"))
+    changes = UnfinishedChanges(audit)
+    found = [changes.reminder("alter-configs", "one", subject) for subject in (broker, topic, broker)]
+    assert [each is not None for each in found] == [False, True, False]
