@@ -115,7 +115,8 @@ class ConnectError(AdapterError):
 
     def __init__(self, address: str, step: ConnectStep, reason: str, kind: FailureKind) -> None:
         is_hung = step is ConnectStep.PROTOCOL and reason.startswith("no response within")
-        super().__init__(f"{address}: connected, but {reason}" if is_hung else f"{address}: {step}: {reason}")
+        self.detail = f"connected, but {reason}" if is_hung else f"{step}: {reason}"
+        super().__init__(f"{address}: {self.detail}")
         self.address = address
         self.step = step
         self.reason = reason

@@ -61,8 +61,8 @@ class AdvertisedPoller(Poller):
         self._versions = versions
         self._bootstrap_error = bootstrap_error
         self._has_probed = False
-        self._worked: set[object] = set()
-        """The advertised addresses at the last time that any of them responded."""
+        self._worked: dict[int, object] = {}
+        """The advertised address at which each broker last responded."""
 
     def period_s(self) -> float:
         return PROBE_PERIOD_S if self._has_probed else PERIOD_S
@@ -74,12 +74,11 @@ class AdvertisedPoller(Poller):
         with suppress(TimeoutError):
             async with network_timeout(QUICK_TIMEOUT_S, self.state.pool.network):
                 await self._versions.first_round.wait()
-        if self._versions.reaches_any:
-            self._worked = self._addresses()
+        self._worked |= {broker: self.state.pool.address_of(broker) for broker in self._versions.reached}
         self._has_probed = self._needs_probe()
         if not self._has_probed:
             return
-        brokers = sorted(self.state.up)
+        brokers = sorted(self.state.up, key=lambda broker: (not self._has_worked(broker), broker))
         attempts = [partial(self._connect, broker) for broker in brokers]
         try:
             await first_success(
@@ -104,15 +103,15 @@ class AdvertisedPoller(Poller):
         connection = await self.state.pool.open(broker, timeout_s=self.state.target.timeout_s)
         connection.abort()
 
-    def _addresses(self) -> set[object]:
-        return set(map(self.state.pool.address_of, self.state.up))
+    def _has_worked(self, broker: int) -> bool:
+        return broker in self._worked and self._worked[broker] == self.state.pool.address_of(broker)
 
     def _unreachable_error(self, brokers: list[int], error: Exception) -> AdapterError:
         """Return the fault that names the first broker's unreachable address and the error."""
         address = self.state.pool.address_of(brokers[0])
-        detail = f"{error.step}: {error.reason}" if isinstance(error, ConnectError) else str(error)
+        detail = error.detail if isinstance(error, ConnectError) else str(error)
         suffix = f"; all {len(brokers)} brokers failed" if len(brokers) > 1 else ""
-        if self._addresses() <= self._worked:
+        if self._has_worked(brokers[0]):
             return _NoLongerReachableError(
                 f"broker {brokers[0]} no longer responds at {address} ({detail}){suffix}"
             )

@@ -251,11 +251,13 @@ class ModePoller(EachBrokerPoller):
 
     @property
     def reaches_any(self) -> bool:
-        """Return whether some broker responded at its advertised address when it was last queried."""
+        return bool(self.reached)
+
+    @property
+    def reached(self) -> list[int]:
+        """Return the brokers that responded at their advertised addresses when they were last queried."""
         failed = set(self.state.fault_locations(self.what))
-        return any(
-            broker in self._modes and broker_location(broker) not in failed for broker in self.state.up
-        )
+        return [each for each in self.state.up if each in self._modes and broker_location(each) not in failed]
 
     async def find_refusing_brokers(self) -> frozenset[int]:
         """Return the brokers that are listed as up but refuse connections, provided that some broker responds.

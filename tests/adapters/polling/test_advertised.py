@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
@@ -143,3 +144,25 @@ async def test_addresses_that_have_worked_are_not_blamed_on_the_advertised_liste
     (problem,) = check_cluster_unreachable(ClusterSnapshot(faults=(fault,)))
     assert "advertised" not in f"{problem.reason} {problem_title(problem)} {next_step(problem).words}"
     assert problem.may_be_network
+
+
+@pytest.mark.slow
+async def test_address_that_has_never_worked_is_blamed_although_another_broker_has_responded(
+    monkeypatch,
+) -> None:
+    error = ConnectError("127.0.0.1:1", ConnectStep.PROTOCOL, "no response within 5 s", FailureKind.TIMEOUT)
+    with refusing(MISSING) as server:
+        config = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
+        async with open_cluster(config) as cluster:
+            await cluster.snapshot(needs=Need.REACHABILITY)
+            state = cluster.live.poll.advertised.state
+            good, bad = sorted(state.up)[:2]
+            versions = SimpleNamespace(first_round=AsyncMock(), reaches_any=True, reached=[good])
+            view = SimpleNamespace(up={good, bad}, pool=state.pool, is_oriented=state.is_oriented)
+            poller = AdvertisedPoller(state, versions, lambda: None)
+            poller.state = view
+            await poller.poll()
+            view.up, versions.reaches_any, versions.reached = {bad}, False, []
+            monkeypatch.setattr(poller, "_connect", AsyncMock(side_effect=error))
+            with pytest.raises(AdapterError, match=r"\(connected, but no response .*advertised\.listeners"):
+                await poller.poll()
