@@ -15,6 +15,7 @@ import pytest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cli.cluster import status_all
 from ktui.tui.cli.root import command_line
@@ -24,7 +25,6 @@ from tests.support.network.non_kafka_servers import black_hole, closed_port
 from tests.support.patience import PROCESS_PATIENCE_S, SHORT_TIMEOUT_S
 from tests.support.programs.terminal import ktui
 from tests.tui.cli.cluster.status_runner import status
-from tests.tui.clusters import test_page
 from tests.tui.clusters.known_clusters import TYPED_PASSWORD, profile
 
 NOTHING_OPTIONAL = dict.fromkeys(OPTIONAL, MISSING)
@@ -186,7 +186,9 @@ def test_all_profiles_status_watch_keeps_reporting_one_cluster_while_another_han
 
 
 def test_row_names_a_failed_broker_while_the_state_and_the_json_follow_the_worst_problem() -> None:
-    problems = ProblemsSnapshot((test_page.MISSING, test_page.STUCK))
+    missing = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=4), Severity.AMBER)
+    stuck = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="invoices"), Severity.RED)
+    problems = ProblemsSnapshot((missing, stuck))
     cluster = status_all.ProfileStatus(SimpleNamespace(name="prod", environment=None))
     cluster.record_result(SimpleNamespace(snapshot=ClusterSnapshot(), wrong=problems))
     row = status_all._status_row(cluster)
