@@ -168,7 +168,7 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
             snapshot,
             self.publisher.take_groups,
             CommitPatternReader(self.pool, snapshot),
-            is_topic_idle=lambda topic: poll.state.may_rest and poll.rates.is_topic_idle(topic),
+            is_topic_idle=lambda topic: poll.state.is_resting and poll.rates.is_topic_idle(topic),
         )
 
     @cached_property

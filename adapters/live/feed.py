@@ -125,6 +125,10 @@ class Feed:
         """
         self._call_on_loop(self.cluster.poll.rates.pin, topics)
 
+    def end_rest(self) -> None:
+        """Poll at the full rate, because the user is active."""
+        self._call_on_loop(self.cluster.poll.state.end_rest)
+
     def refresh(self) -> None:
         """Poll everything immediately, including what was denied."""
         self._call_on_loop(self.cluster.refresh)

@@ -112,6 +112,7 @@ class PollSource:
         self.moving = ReassignmentsPoller(
             self.state, snapshot, is_resting=lambda: scope.follows_changes and self.topics.is_resting
         )
+        self.state.on_rest_end = self._on_rest_end
         self._snapshot = snapshot
         self._on_rates = on_rates
         self._select_pollers(
@@ -294,6 +295,7 @@ class PollSource:
             on_view=self._on_rates,
             on_stale_leaders=self.topics.hurry,
             refresh_sizes=lambda: self.log_dirs.hurry(),
+            are_sizes_due=lambda: self.log_dirs.is_due,
         )
 
     def _add_rate_pollers(self) -> None:
@@ -385,9 +387,10 @@ class PollSource:
         return addresses
 
     def set_visible_topics(self, topics: Collection[str]) -> None:
-        """Set the topics that are on screen, and poll them immediately."""
+        """Set the topics that are on screen, and poll them immediately unless they changed without the user."""
         self.state.watched = frozenset(topics)
-        self.visible.hurry()
+        if not self.state.is_resting:  # The Overview's busiest topics can change every second.
+            self.visible.hurry()
 
     def refresh(self) -> None:
         """Run every poller immediately."""
@@ -423,6 +426,13 @@ class PollSource:
         self.each_controller.learn(response)
         self.cut_off.learn(response)
         self.controller.roles.on_quorum(None if response is None else response.quorum)
+        if response is not None:
+            self.topics.on_high_watermark(response.quorum.high_watermark)
+
+    def _on_rest_end(self) -> None:
+        """Cut short the longer pauses of the rest."""
+        self.topics.hurry()
+        self.moving.hurry()
 
     def _on_log_change(self) -> None:
         """Poll topics, settings and reassignments at once when the metadata log starts or stops covering them."""

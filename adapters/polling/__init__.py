@@ -28,11 +28,18 @@ each controller is queried separately (`each_controller.py`).
 A one-off command requests all topics before it imports the code that decodes the response (`head_start.py`).
 While the metadata log is followed, brokers are not polled for the data that it holds (`log_coverage.py`).
 
-After 30 s without a change, the console polls the metadata and end offsets of topics that are not visible every 3 s
-instead of every second. A change, a failed request or a refresh restores the full rate. Brokers, controllers and
-visible topics are always polled every second, and so is at least one topic per leader. `ktui watch` and `ktui
-record` never slow down. At rest, the console also skips requests that others make redundant: DescribeCluster if
-that second's Metadata lists the same brokers, and the probe of a broker that has just responded.
+**Rest.** After 30 s without a key press, a change or a failed request, the console rests (`rest.py`). `ktui watch` and
+`ktui record` never do. Brokers, controllers and visible topics are still polled every second, and so is at least one
+topic per leader.
+
+| At rest | Interval |
+|---|---|
+| Metadata for all topics | 3 s, and at once if the quorum's high watermark suggests a change; 2 s without a quorum |
+| end offsets of off-screen topics below 1 msg/s | 3 s, and whenever the log directories are read |
+| reassignments | 30 s, and at once when a topic changes |
+| DescribeCluster | 10 s, as long as each second's Metadata lists the same brokers |
+
+A console also skips the routine probe of a broker that has just responded.
 
 If Metadata responses exceed 100 kB, ktui slows down to 100 kB/s, but polls at least every 5 s.
 """

@@ -33,6 +33,8 @@ from ktui.adapters.polling.rest import SHARED_RESPONSE_S
 PERIOD_S: Final = 1.0
 ROUTINE_EVERY: Final = 3
 """Every third poll probes one broker in turn, in case no other poller has a reason to contact it."""
+_MAX_WAITS: Final = 4
+"""How many times a routine probe waits for a request in flight, so that a busy or distant broker is spared too."""
 
 
 class LivenessPoller(Poller):
@@ -112,11 +114,13 @@ class LivenessPoller(Poller):
 
     async def _probe_unless_heard(self, broker: int) -> None:
         """Probe a broker, unless it responds to another poller in this tick."""
-        pool = self.state.pool
         tick_at = asyncio.get_running_loop().time()
-        await asyncio.sleep(SHARED_RESPONSE_S)
-        if (address := pool.address_of(broker)) is None or pool.network.node(address).heard_at < tick_at:
-            await self._probe_unless_triggered(broker, QUICK_TIMEOUT_S - SHARED_RESPONSE_S)
+        for waits in range(1, _MAX_WAITS + 1):
+            await asyncio.sleep(SHARED_RESPONSE_S)
+            if self._has_responded(broker, since=tick_at):
+                return
+            if waits == _MAX_WAITS or (node := self._meter(broker)) is None or not node.awaited:
+                return await self._probe_unless_triggered(broker, QUICK_TIMEOUT_S - waits * SHARED_RESPONSE_S)
 
     async def _probe_unless_triggered(self, broker: int, timeout_s: float | None = None) -> None:
         if time.monotonic() - self._limits[broker].triggered_at >= MIN_INTERVAL_S:

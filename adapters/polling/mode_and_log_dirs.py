@@ -35,7 +35,7 @@ from ktui.adapters.polling.proxied_release import infer_broker_release
 from ktui.adapters.polling.releases import metadata_version_text
 
 REASSIGNMENTS_PERIOD_S: Final = 5.0
-_RESTING_REASSIGNMENTS_PERIOD_S: Final = 15.0
+_RESTING_REASSIGNMENTS_PERIOD_S: Final = 30.0
 """The interval while no topic changes. A new reassignment adds out-of-sync replicas, which prompts a poll."""
 MODE_PERIOD_S: Final = 30.0
 SEARCH_PERIOD_S: Final = 1.0

@@ -25,6 +25,7 @@ from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
 from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.polling.log_coverage import LogCoverage
+from ktui.adapters.polling.rest import REST_AFTER_S
 from ktui.adapters.polling.scope import LIVE, Scope
 from ktui.frozen import mutable
 
@@ -93,6 +94,8 @@ class PollState:
     """The monotonic time at which the cluster last became reachable again."""
     rests: bool = False
     """Whether to poll less often for what is neither visible nor changing. Only a console knows what is visible."""
+    on_rest_end: Callable[[], None] = lambda: None
+    _disturbed_at: float = field(default_factory=lambda: time.monotonic())
     quorum_epoch: int = 0
     """The epoch of the quorum's leader, or 0 while no leader is known."""
     may_zookeeper_work: bool = False
@@ -132,6 +135,18 @@ class PollState:
     def may_rest(self) -> bool:
         """Return whether polling may slow down: the user has kept the default pace, and every broker responds."""
         return self.rests and self.pace == 1.0 and not self.silent and len(self.up) == len(self.brokers)
+
+    @property
+    def is_resting(self) -> bool:
+        """Return whether polling may slow down, and nothing has called `end_rest` for `REST_AFTER_S`."""
+        return self.may_rest and time.monotonic() - self._disturbed_at >= REST_AFTER_S
+
+    def end_rest(self) -> None:
+        """Poll at the full rate for the next `REST_AFTER_S`, after a key press, a change or a failure."""
+        was_resting = self.is_resting
+        self._disturbed_at = time.monotonic()
+        if was_resting:
+            self.on_rest_end()
 
     def traffic(self) -> Sequence[tuple[Lane, LaneTraffic]]:
         """Return the bytes exchanged so far with brokers and controllers, as (lane, traffic) pairs."""
@@ -250,7 +265,13 @@ class Poller(PollLoop):
         self._waiting: list[asyncio.Event] = []
         """The events of the `poll_again` calls that the current poll serves."""
         self._has_retried = False
+        self._next_poll_at = -inf
         self.last_poll_failed = False
+
+    @property
+    def is_due(self) -> bool:
+        """Return whether the current tick is that of the next poll, or of the one in progress."""
+        return abs(time.monotonic() - self._next_poll_at) < BEAT_S / 2
 
     @abstractmethod
     def period_s(self) -> float:
@@ -316,9 +337,8 @@ class Poller(PollLoop):
             await self._hurry.wait()
         if not self.is_vital:
             await self.state.pool.gate.take_turn()
-        return max(
-            next_poll_time(started, self.period_s() * self.state.pace) - time.monotonic(), _MIN_PAUSE_S
-        )
+        self._next_poll_at = next_poll_time(started, self.period_s() * self.state.pace)
+        return max(self._next_poll_at - time.monotonic(), _MIN_PAUSE_S)
 
     def _release_waiting(self) -> None:
         while self._waiting:

@@ -8,7 +8,6 @@ from array import array
 from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
 from functools import lru_cache
-from math import inf
 from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey
@@ -19,7 +18,7 @@ from ktui.adapters.client.requests.metadata.decoder import (
     MetadataDecoder,
     WholeMetadata,
     run_steps,
-    strip_metadata_header,
+    split_metadata_header,
 )
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.missing import MissingNames
@@ -33,7 +32,7 @@ from ktui.adapters.common.formats import and_more
 from ktui.adapters.polling.head_start import FIRST_METADATA_TIMEOUT_S
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-from ktui.adapters.polling.rest import REST_AFTER_S, REST_PERIOD_S, SHARED_RESPONSE_S
+from ktui.adapters.polling.rest import REST_PERIOD_S, SHARED_RESPONSE_S, ChangeHint
 
 PERIOD_S: Final = 1.0
 BYTES_PER_S: Final = 1_000_000
@@ -43,6 +42,8 @@ GENTLE_S: Final = 5.0
 """The longest interval for which the lower budget, `GENTLE_BYTES_PER_S`, applies."""
 _RESTING_BYTES_PER_S: Final = 10_000
 """The traffic budget while nothing changes, for intervals up to `REST_PERIOD_S`."""
+_UNHINTED_REST_PERIOD_S: Final = PERIOD_S + 1
+"""The longest interval at rest without a `ChangeHint`, so that a change shows at most a second later."""
 HURRIED_BYTES_PER_S: Final = 4_000_000
 """The traffic budget just after the brokers or the controller changed."""
 TIMEOUT_FACTOR: Final = 4
@@ -94,36 +95,65 @@ class TopicsPoller(Poller):
         """The number of responses that contained a change."""
         self._on_names = on_names
         self._requested_at = 0.0
-        self._unchanged_since = inf
-        """The time of the first poll after the last change, failure or sign of a change."""
+        self._hint = ChangeHint()
+        self._invalidated: set[str] = set()
+        """The topics that the next response reports even if they have not changed."""
         self._took_s: float | None = None
         self._header: MetadataHeader | None = None
         self._header_arrived = asyncio.Event()
+        self._is_prompt = False
+        """Whether the last Metadata response, for all topics or the visible ones, took under `SHARED_RESPONSE_S`."""
         self._short: set[str] = set()
         self.ids: dict[str, bytes | None] = {}
 
     def period_s(self) -> float:
         """Return the polling interval that keeps responses within the traffic budget."""
-        gentle_s = min(self.bytes / GENTLE_BYTES_PER_S, GENTLE_S)
-        resting_s = min(self.bytes // _RESTING_BYTES_PER_S, REST_PERIOD_S) if self.is_resting else 0
-        return max(PERIOD_S, gentle_s, resting_s, self.bytes / BYTES_PER_S)
+        return max(self._active_period_s(), self._resting_period_s())
+
+    def _active_period_s(self) -> float:
+        return max(PERIOD_S, min(self.bytes / GENTLE_BYTES_PER_S, GENTLE_S), self.bytes / BYTES_PER_S)
+
+    def _resting_period_s(self) -> float:
+        longest_s = REST_PERIOD_S if self._hint.is_available else _UNHINTED_REST_PERIOD_S
+        return min(self.bytes // _RESTING_BYTES_PER_S, longest_s) if self.is_resting else 0
 
     @property
     def is_resting(self) -> bool:
-        """Return whether all partitions are in sync, and nothing has changed for `REST_AFTER_S`."""
-        is_unchanged = self._requested_at - self._unchanged_since >= REST_AFTER_S
-        return is_unchanged and not self._short and self.state.may_rest
+        """Return whether the console rests and all partitions are in sync."""
+        return self.state.is_resting and not (self._short or self.is_covered)
+
+    def on_high_watermark(self, high_watermark: int) -> None:
+        """Skip the part of the interval that the rest has added, if the metadata log suggests a change."""
+        may_have_changed = self._hint.observe(high_watermark)
+        if may_have_changed and self._resting_period_s() > self._active_period_s():
+            super().hurry()
+
+    @property
+    def covers_visible_topics(self) -> bool:
+        """Return whether this tick's poll makes a request for the visible topics redundant."""
+        return self.is_resting and self.is_due and (self._took_s or 0.0) < SHARED_RESPONSE_S
+
+    def share_header(self, header: MetadataHeader, took_s: float) -> None:
+        """Pass the header of a Metadata response to `next_header`."""
+        self._header = header
+        self._is_prompt = took_s < SHARED_RESPONSE_S
+        self._header_arrived.set()
 
     async def next_header(self) -> MetadataHeader | None:
         """Return the header of this second's response, if the cluster is at rest and the response is prompt."""
-        is_prompt = self._took_s is not None and self._took_s < SHARED_RESPONSE_S
-        if is_prompt and self.is_resting and not (self.is_paced or self.is_covered):
+        is_expected = self.is_due or bool(self.state.watched)
+        if is_expected and self._is_prompt and self.is_resting:
             self._header_arrived.clear()
             with suppress(TimeoutError):
                 async with asyncio.timeout(SHARED_RESPONSE_S):
                     await self._header_arrived.wait()
                     return self._header
         return None
+
+    def invalidate(self, names: Collection[str]) -> None:
+        """Report these topics with the next response, because another poller has reported them meanwhile."""
+        self.decoder.invalidate(names)
+        self._invalidated.update(names)
 
     @property
     def names(self) -> Collection[str]:
@@ -159,7 +189,7 @@ class TopicsPoller(Poller):
 
     def hurry(self) -> None:
         """Poll again now, unless that would exceed `HURRIED_BYTES_PER_S`."""
-        self._unchanged_since = inf
+        self.state.end_rest()
         min_interval_s = self.bytes / HURRIED_BYTES_PER_S
         if time.monotonic() - self._requested_at >= min_interval_s:
             super().hurry()
@@ -173,18 +203,19 @@ class TopicsPoller(Poller):
             return
         self.bytes = len(raw.data)
         decoder = self.decoder
+        invalidated = self._invalidated
+        self._invalidated = set()
         metadata = await run_steps(decoder.decode_all(raw, self._on_part))
         if decoder is not self.decoder:
             return
-        self._header = metadata.header
-        self._header_arrived.set()
+        self.share_header(metadata.header, self._took_s)
         missing = await self._classify_missing(metadata)
         if decoder is not self.decoder:
             return
         removed = [*missing.gone, *missing.hidden]
-        has_changed = bool(metadata.changed or removed)
-        self.change_count += has_changed
-        self._unchanged_since = inf if has_changed else min(self._unchanged_since, self._requested_at)
+        self.change_count += bool(metadata.changed or removed)
+        if removed or any(state.name not in invalidated for state in metadata.changed):
+            self.state.end_rest()
         seen_again = _names_among(self.hidden.names, metadata.changed)
         self.hidden.names -= seen_again
         for start in range(0, len(metadata.changed) or len(removed), UPDATE_BATCH_SIZE):
@@ -254,7 +285,7 @@ class TopicsPoller(Poller):
 
     def on_failure(self, error: AdapterError) -> None:
         """Report a failed poll, and lengthen the timeout if there was no response."""
-        self._unchanged_since = inf
+        self.state.end_rest()
         if isinstance(error, NoResponseError) and self._took_s is not None:
             self._took_s = min(2 * self._took_s + QUICK_TIMEOUT_S, FIRST_METADATA_TIMEOUT_S)
         super().on_failure(error)
@@ -331,18 +362,28 @@ class VisibleTopicsPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S
 
+    def on_failure(self, error: AdapterError) -> None:
+        """Report a failed poll, and end the rest."""
+        self.state.end_rest()
+        super().on_failure(error)
+
     async def poll(self) -> None:
         """Fetch the metadata of the visible topics, and report it if it changed."""
         names = sorted(self.state.watched)[:MAX_VISIBLE_TOPICS] if self._all_topics.is_paced else []
-        self._all_topics.decoder.invalidate(self._corrected.difference(names))
+        self._all_topics.invalidate(self._corrected.difference(names))
         self._corrected.intersection_update(names)
         if not names or not self._all_topics.first_round.is_set():
             self._last_poll = None
             return
+        if self._all_topics.covers_visible_topics:
+            return
         link = self.state.any_broker(Lane.READ)
         denials = Denials(link, ApiKey.METADATA, "topic", names)
+        requested_at = time.monotonic()
         raw = await fetch_metadata(link, denials.to_request)
-        current = (names, strip_metadata_header(raw), self._all_topics.change_count)
+        header, body = split_metadata_header(raw)
+        self._all_topics.share_header(header, time.monotonic() - requested_at)
+        current = (names, body, self._all_topics.change_count)
         if current == self._last_poll:
             self.state.emit()
             return
@@ -350,8 +391,8 @@ class VisibleTopicsPoller(Poller):
         denials.record({name: error_for_code(code) for name, code in metadata.topic_errors.items()})
         if self.is_covered:
             return
-        if self._last_poll is not None and self._last_poll[0] == names and self._all_topics.is_resting:
-            self._all_topics.hurry()  # Other topics have probably changed too.
+        if self._last_poll is not None and self._last_poll[0] == names and self._last_poll[1] != body:
+            self.state.end_rest()  # Other topics have probably changed too.
         self._last_poll = current
         self._corrected.update(names)
         gone = [name for name, code in metadata.topic_errors.items() if code == ABSENT]

@@ -204,6 +204,13 @@ class FrameHistory:
             if finer:
                 mean.values[slot] = _coarse_mean(finer, mean.values[slot])
 
+    def add(self, slot: int, after: float, amount: float) -> None:
+        """Add to a slot's complete values in the recent frames after a monotonic time."""
+        for frame in takewhile(lambda frame: frame.clock > after, reversed(self._frames[0])):
+            if slot < len(frame.values) and frame.values[slot] >= 0:
+                # Frames have single precision, and its error must not look like traffic.
+                self.correct(slot, frame.clock, max(0.0, round(frame.values[slot] + amount, 4)))
+
     def wipe(self, slot: int) -> None:
         """Erase the history of a slot so that the slot can be reused."""
         if self._journal is not None:

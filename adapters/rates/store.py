@@ -53,7 +53,7 @@ class Tick:
     nothing.
     """
     resting: Set[str] = frozenset()
-    """The idle topics that are not sampled every tick. They count as idle until a sample shows traffic."""
+    """The quiet topics that are not sampled every tick. Each keeps its last rate until the next sample."""
 
 
 class RateStore:
@@ -111,6 +111,13 @@ class RateStore:
         yield
         yield from self._push_frames(tick.at, tick.clock)
 
+    def amend_totals(self, assumed: Mapping[TopicRateTracker, Sequence[float]]) -> None:
+        """Replace the rates that the totals assumed for resting topics with new samples, before `record_tick`."""
+        self.totals.amend(assumed)
+        self._application_totals.amend(
+            {track: rates for track, rates in assumed.items() if track.name not in KAFKA_TOPICS}
+        )
+
     def _record_topics(self, tracks: Iterable[TopicRateTracker], tick: Tick, sums: TickSums) -> Steps[None]:
         """Record the rates of these topics, and add them to `sums`."""
         for number, track in enumerate(tracks, 1):
@@ -153,7 +160,7 @@ class RateStore:
         """Record a topic's rate for this tick, or a gap if it has no new, valid sample."""
         if sampled_at <= tick.began:
             if sampled_at > since:
-                self._write_rate(track, 0.0 if track.name in tick.resting and not track.rate() else NO_VALUE)
+                self._write_rate(track, track.rate() if track.name in tick.resting else NO_VALUE)
             else:
                 self._record_miss(track, tick, since)
             return

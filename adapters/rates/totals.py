@@ -149,6 +149,21 @@ class RateTotals:
         if not is_complete and self._known:
             self._late.append(sums.late_tick(clock, brokers))
 
+    def amend(self, assumed: Mapping[TopicRateTracker, Sequence[float]]) -> None:
+        """Correct the frames since each topic's previous sample, which hold its `assumed` partition rates."""
+        errors: defaultdict[tuple[int | ClusterKey, float], float] = defaultdict(float)
+        for track, rates in assumed.items():
+            if track.covers_from is None or track.rates == rates:
+                continue
+            for leader, indexes in track.groups:
+                error = sum(track.rates[index] - rates[index] for index in indexes)
+                if error == error:
+                    errors[leader, track.covers_from] += error
+                    errors[CLUSTER, track.covers_from] += error
+        for (key, after), error in errors.items():
+            if error and key in self.slots:
+                self.slots.frames.add(self.slots.slot(key), after, error)
+
     def _record_rate(self, key: int | ClusterKey, rate: float, sums: TickSums) -> None:
         """Write a total to the current frame, with its displayed value. NaN falls back to a lower bound."""
         shown = sums.shown[key]

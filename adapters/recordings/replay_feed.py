@@ -117,6 +117,9 @@ class ReplayFeed:
         """Return the polling interval that was recorded at the playback time."""
         return self._player.source_health.period_s
 
+    def end_rest(self) -> None:
+        """Do nothing, because a replay does not poll."""
+
     def set_group_interest(self, wanted: GroupInterest) -> None:
         """Select the topic whose consumer groups are looked up. All recorded group data is already loaded."""
         if wanted.topic != self._selected_topic:

@@ -42,6 +42,7 @@ class ScriptedFeed:
         self.visible_topics: frozenset[str] = frozenset()
         self.pinned: tuple[str, ...] = ()
         self.refreshes = 0
+        self.rests_ended = 0
         self.retries = 0
         self.login_waits_s = 0.0
         self.paces: list[float] = []
@@ -101,6 +102,9 @@ class ScriptedFeed:
 
     def period_s(self) -> float:
         return 1.0
+
+    def end_rest(self) -> None:
+        self.rests_ended += 1
 
     def set_group_interest(self, wanted: GroupInterest) -> None:
         self.wanted_groups = wanted

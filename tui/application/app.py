@@ -551,6 +551,12 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         }
         return any(keys & bound[name] and self.dispatch.handles_key(other) for other, keys in bound.items())
 
+    async def on_event(self, event: events.Event) -> None:
+        """End the feed's rest on every key press and click, whichever widget takes it."""
+        if isinstance(event, events.Key | events.MouseDown) and not event.is_forwarded:
+            self.state.feed.end_rest()
+        await super().on_event(event)
+
     def on_key(self, event: events.Key) -> None:
         """Arrange to explain a key on a page if no binding takes it. Textual checks the bindings after this."""
         is_typing = self.filter_bar.is_open or self.command_bar.is_open

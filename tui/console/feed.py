@@ -44,6 +44,9 @@ class FeedPort(Protocol):
     def pin(self, topics: Sequence[str]) -> None:
         """Set the topics whose partitions retain their rate history while not visible."""
 
+    def end_rest(self) -> None:
+        """Poll at the full rate, because the user is active."""
+
     def refresh(self) -> None:
         """Poll the cluster now."""
 

@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps, run_steps
 from ktui.adapters.polling.poller import Poller, PollState
-from ktui.adapters.polling.rest import REST_AFTER_S, REST_PERIOD_S
+from ktui.adapters.polling.rest import REST_PERIOD_S
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from ktui.adapters.rates.meter import TrafficMeter
 from ktui.adapters.rates.sampling.busy_topics import BusyTopics
@@ -58,6 +58,7 @@ class RatesPoller(Poller):
         on_view: Callable[[RatesSnapshot], None] = lambda view: None,
         on_stale_leaders: Callable[[], None] = lambda: None,
         refresh_sizes: Callable[[], None] = lambda: None,
+        are_sizes_due: Callable[[], bool] = lambda: False,
     ) -> None:
         super().__init__(state)
         self.snapshot = snapshot
@@ -74,6 +75,7 @@ class RatesPoller(Poller):
         self._on_view = on_view
         self._on_stale_leaders = on_stale_leaders
         self._refresh_sizes = refresh_sizes
+        self._are_sizes_due = are_sizes_due
         self._meter = TrafficMeter()
         self._sleep = SleepDetector()
         self.turns: list[list[LeaderBatch]] = [[]]
@@ -83,9 +85,11 @@ class RatesPoller(Poller):
         self._batched: list[dict[TopicRateTracker, tuple[LeaderPartitions, ...]]] = []
         """The partitions and leaders that the batches were built for."""
         self._resting: frozenset[str] = frozenset()
-        """The topics of a small cluster that are sampled only once in `REST_PERIOD_S` ticks."""
+        """The topics that are sampled only once in `REST_PERIOD_S` ticks."""
         self._resting_batches: list[LeaderBatch] = []
-        self._resting_sampled_at = self._disturbed_at = self._cleaned_at = time.monotonic()
+        self._rested_ticks = 0
+        """The number of ticks since the resting topics were sampled, which is 0 in the tick that samples them."""
+        self._resting_sampled_at = self._cleaned_at = time.monotonic()
         self._running: dict[int, asyncio.Task[None]] = {}
         self._number = 0
         self._finished_at: float | None = None
@@ -125,15 +129,19 @@ class RatesPoller(Poller):
         snapshot = self.snapshot()
         if not (snapshot.is_loaded and snapshot.brokers_loaded):  # Leader addresses come with the brokers.
             return
+        rested = self._resting
         await self._update_schedule(snapshot)
         self._number += 1
+        # The byte rates compare each size with the end offset at the same time.
+        self._rested_ticks = 0 if self._are_sizes_due() else (self._rested_ticks + 1) % REST_PERIOD_S
+        assumed = self._last_rates(rested - self._resting if self._rested_ticks else rested)
         try:
             await self._sample()
         except asyncio.CancelledError:
             for task in self._running.values():
                 task.cancel()
             raise
-        await self._finish_tick(snapshot)
+        await self._finish_tick(snapshot, assumed)
         if self._number in EARLY_SIZE_TICKS and snapshot.topics.partition_count <= EARLY_SIZE_MAX_PARTITIONS:
             self._refresh_sizes()
 
@@ -152,7 +160,9 @@ class RatesPoller(Poller):
             gone |= await self._find_deleted_topics(snapshot.topics)
         self.store.forget(gone)
         with_history = self._topics_with_history()
-        resting = self._select_resting(with_history, now)
+        if any(channel.has_failed for channel in self.lines.known.values()):
+            self.state.end_rest()
+        resting = self._select_resting(with_history)
         if self.hot.is_changed or resting != self._resting:
             self._catch_up_trackers(self._finished_at or now)
             await self._build_batches(resting)
@@ -160,20 +170,20 @@ class RatesPoller(Poller):
             self._partition_counts(self._pinned), self._partition_counts(with_history)
         )
 
-    def _select_resting(self, displayed: Sequence[str], now: float) -> frozenset[str]:
-        """Return the topics that rest in the next tick. None do after a failure or a change of the schedule.
+    def _last_rates(self, names: Iterable[str]) -> dict[TopicRateTracker, Sequence[float]]:
+        """Return a copy of the partitions' rates, which the totals assume until a topic's next sample."""
+        return {track: track.rates[:] for name in names if (track := self.hot.tracks.get(name)) is not None}
 
-        A topic with new traffic rests until its next turn, so that the totals include its mean rate for as long as
-        the interval that it was measured over.
+    def _select_resting(self, displayed: Sequence[str]) -> frozenset[str]:
+        """Return the topics that rest in the next tick. A topic can join them only just after their sample.
+
+        None rest while a response is late, because their leader could miss its turn.
         """
-        has_failure = self._running or any(channel.has_failed for channel in self.lines.known.values())
-        if self.hot.is_changed or has_failure or not self.state.may_rest:
-            self._disturbed_at = now
-        if now - self._disturbed_at < REST_AFTER_S or not self.hot.is_small or self.hot.turns > 1:
+        if not self.state.is_resting or self._running or self.hot.turns > 1:
             return frozenset()
-        if (self._number + 1) % REST_PERIOD_S:
-            return self._resting
-        resting = resting_topics(self.hot.tracks.values(), set(displayed), now)
+        if self._rested_ticks:
+            return self._resting.intersection(self.hot.tracks).difference(displayed)
+        resting = resting_topics(self.hot.tracks.values(), set(displayed))
         saved_bytes = sum(self.hot.tracks[name].cost_bytes for name in resting)
         return resting if saved_bytes >= _MIN_RESTING_BYTES else frozenset()
 
@@ -192,7 +202,7 @@ class RatesPoller(Poller):
     def _due_batches(self) -> list[LeaderBatch]:
         """Return the batches that the current tick samples."""
         every_tick, *turns = self.turns
-        resting = [] if self._number % REST_PERIOD_S else self._resting_batches
+        resting = [] if self._rested_ticks else self._resting_batches
         return [*every_tick, *(turns[self._number % len(turns)] if turns else []), *resting]
 
     def _topics_with_history(self) -> list[str]:
@@ -272,8 +282,13 @@ class RatesPoller(Poller):
         else:
             self.state.clear_fault(self.what, where)
 
-    async def _finish_tick(self, snapshot: ClusterSnapshot) -> None:
-        """Record the tick's samples in the store, and publish a new rates snapshot."""
+    async def _finish_tick(
+        self, snapshot: ClusterSnapshot, assumed: Mapping[TopicRateTracker, Sequence[float]]
+    ) -> None:
+        """Record the tick's samples in the store, and publish a new rates snapshot.
+
+        `assumed` has the previous rates of the topics that were sampled after a rest.
+        """
         if self._sleep.has_slept():
             for track in self.hot.tracks.values():
                 track.fail(range(len(track.rates)))
@@ -304,10 +319,11 @@ class RatesPoller(Poller):
             await run_steps(self.store.repeat(at, clock))
         else:
             self._catch_up_trackers(began)
+            self.store.amend_totals(assumed)
             tick = Tick(at, clock, began, clock - began, patience_s, brokers, self._resting)
             await run_steps(self.store.record_tick(tick, self.hot.tracks))
         await run_steps(self.store.update_bytes(at, clock, self.hot.tracks, brokers))
-        if not self._number % REST_PERIOD_S:
+        if not self._rested_ticks:
             self._resting_sampled_at = clock
         self._clear_obsolete_faults(snapshot)
         self._publish(at, clock, period_s)

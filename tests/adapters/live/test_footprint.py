@@ -31,7 +31,7 @@ _IN_BOTH_MODES: Final = {
     "DescribeLogDirs": 7,
     "ListGroups": 19,
     "ListOffsets": 260,
-    "ListPartitionReassignments": 5,
+    "ListPartitionReassignments": 2,
     "OffsetFetch": 13,
 }
 ALLOWED_PER_MINUTE: Final = {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections import Counter
 from collections.abc import Awaitable, Callable
 from typing import Any, Final
@@ -13,8 +14,9 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.groups.schedule import MAX_CYCLE_S
 from ktui.adapters.live.connect import make_cluster
-from ktui.adapters.polling import rest, topics
+from ktui.adapters.polling import mode_and_log_dirs, rest, topics
 from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.sampling import busy_topics
 from ktui.adapters.rates.sampling import poller as rates_poller
 from tests.support.network import distant_cluster
 from tests.support.network.distant_cluster import BROKERS, GROUP, DistantCluster, Values
@@ -26,7 +28,7 @@ NAMES: Final = [f"topic-{number:02}" for number in range(30)]
 VISIBLE = NAMES[0]
 HIDDEN = NAMES[-1]
 """The first twenty topics keep their partitions' history and are all on broker 1. The others are spread."""
-SETTLED_S: Final = rest.REST_AFTER_S + 10
+SETTLED_S: Final = rest.REST_AFTER_S + 15
 
 
 class Console:
@@ -35,6 +37,8 @@ class Console:
     def __init__(self, monkeypatch: pytest.MonkeyPatch, *, rests: bool = True) -> None:
         self.brokers = DistantCluster(round_trip_s=0.01)
         self.end_offsets = Counter[str]()
+        self.per_s: dict[str, float] = {}
+        """Steady traffic since the start, which is added to the end offsets."""
         self.out_of_sync: set[str] = set()
         self.with_groups = False
         self.committed = 0
@@ -61,12 +65,16 @@ class Console:
             self.requested[ApiKey.METADATA, topic["name"]] += 1
             if topic["name"] in self.out_of_sync:
                 topic["partitions"][0]["isr_nodes"] = (topic["partitions"][0]["leader_id"],)
-        return response
+        unfenced = [each for each in response["brokers"] if each["node_id"] not in self.fenced]
+        return {**response, "brokers": unfenced}
 
     def _list_offsets(self, request: Any, broker: int) -> Values:
         names = [topic.name for topic in request.topics]
         self.requested.update((ApiKey.LIST_OFFSETS, name) for name in names)
-        rows = [{"name": name, "partitions": [{"offset": self.end_offsets[name]}]} for name in names]
+        ends = {
+            name: self.end_offsets[name] + int(self.per_s.get(name, 0) * time.monotonic()) for name in names
+        }
+        rows = [{"name": name, "partitions": [{"offset": end}]} for name, end in ends.items()]
         return {"topics": rows}
 
     def _offset_fetch(self, request: Any, broker: int) -> Values:
@@ -115,7 +123,7 @@ class Console:
     ("name", "rests", "pace", "expected"),
     [
         (HIDDEN, True, 1, (2, 2)),
-        (VISIBLE, True, 1, (8, 6)),
+        (VISIBLE, True, 1, (6, 6)),
         (HIDDEN, False, 1, (6, 6)),
         (HIDDEN, True, 2, (3, 3)),
     ],
@@ -170,14 +178,118 @@ def test_burst_on_an_idle_topic_is_counted_in_full_and_restores_normal_polling(
         assert rates.view.spark(HIDDEN, 20) == rates.view.spark(CLUSTER, 20) == (0,) * 20
         console.end_offsets[HIDDEN] += 300
         assert await seconds_until(lambda: bool(rates.view.per_s(HIDDEN))) <= rest.REST_PERIOD_S
-        await asyncio.sleep(4.5)
+        await asyncio.sleep(0.5)
         assert (await console.polls(HIDDEN))[1] == 6
-        await asyncio.sleep(SETTLED_S)
+        await asyncio.sleep(60)
         assert (await console.polls(HIDDEN))[1] == 2
         for key in (HIDDEN, CLUSTER):
-            samples = rates.view.spark(key, 80)
+            samples = rates.view.spark(key, 90)
             assert None not in samples
             assert sum(filter(None, samples)) == pytest.approx(300, rel=0.02), key
+
+    console.run(scenario)
+
+
+@pytest.mark.parametrize(("per_s", "samples"), [(0.4, 2), (5, 6)])
+def test_off_screen_topic_rests_only_with_little_traffic_and_its_records_all_count(
+    monkeypatch: pytest.MonkeyPatch, per_s: float, samples: int
+) -> None:
+    console = Console(monkeypatch)
+    console.per_s = dict.fromkeys(NAMES, per_s)
+
+    async def scenario() -> None:
+        await asyncio.sleep(30)
+        assert (await console.polls(HIDDEN))[1] == samples
+        view = console.cluster.poll.rates.view
+        for key, count in ((HIDDEN, 1), (CLUSTER, len(NAMES))):
+            assert view.per_s(key) == pytest.approx(count * per_s, rel=0.05)
+            assert sum(view.spark(key, 40)) == pytest.approx(40 * count * per_s, rel=0.07)
+
+    console.run(scenario)
+
+
+def test_rest_continues_while_topics_replace_each_other_on_the_screen(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    console = Console(monkeypatch)
+
+    async def scenario() -> None:
+        for name in NAMES[1:4]:
+            console.cluster.poll.set_visible_topics([VISIBLE, name])
+            assert await console.polls(HIDDEN) == (2, 2)
+            assert console.requested[ApiKey.METADATA, VISIBLE] == 6
+        console.brokers.requests.clear()
+        console.requested.clear()
+        await asyncio.sleep(30)
+        counts = console.brokers.counts()
+        assert console.requested[ApiKey.METADATA, VISIBLE] == 30
+        assert counts["DescribeCluster"] == 3
+        assert counts["ListPartitionReassignments"] == 1
+
+    console.run(scenario)
+
+
+@pytest.mark.extended(unless=["1"])
+@pytest.mark.parametrize("phase", range(rest.REST_PERIOD_S))
+def test_surge_on_a_quiet_topic_shows_in_full_at_most_two_seconds_later(phase: int) -> None:
+    def delay_s(*, rests: bool) -> float:
+        with pytest.MonkeyPatch.context() as monkeypatch:
+            console = Console(monkeypatch, rests=rests)
+            console.per_s[HIDDEN] = 0.4
+
+            async def scenario() -> float:
+                await asyncio.sleep(phase)
+                console.per_s[HIDDEN] += 100
+                console.end_offsets[HIDDEN] -= int(100 * time.monotonic())
+                rates = console.cluster.poll.rates
+                return await seconds_until(lambda: min(map(rates.view.per_s, (HIDDEN, CLUSTER))) > 90)
+
+            return console.run(scenario)
+
+    assert delay_s(rests=True) <= delay_s(rests=False) + 2.05
+
+
+def test_larger_cluster_rests_too(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(busy_topics, "SMALL_CLUSTER_PARTITIONS", 10)
+    console = Console(monkeypatch)
+    console.per_s = dict.fromkeys(NAMES, 0.4)
+
+    async def scenario() -> None:
+        await console.polls(HIDDEN)
+        samples = Counter(console.requested[ApiKey.LIST_OFFSETS, name] for name in NAMES)
+        assert samples.keys() == {2, 6}
+        assert samples[2] >= 8  # Twenty topics keep their partitions' history, and each leader keeps one.
+
+    console.run(scenario)
+
+
+@pytest.mark.extended(unless=["0"])
+@pytest.mark.parametrize("phase", range(rest.REST_PERIOD_S))
+def test_key_press_ends_the_rest_at_once(monkeypatch: pytest.MonkeyPatch, phase: int) -> None:
+    console = Console(monkeypatch)
+
+    async def scenario() -> None:
+        await asyncio.sleep(phase)
+        console.cluster.poll.state.end_rest()
+        assert await console.polls(HIDDEN) == (7, 6)
+
+    console.run(scenario)
+
+
+def test_resting_topics_are_sampled_whenever_their_sizes_are_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", 7)
+    console = Console(monkeypatch)
+
+    async def scenario() -> None:
+        readings = 0
+        for _ in range(21):
+            console.brokers.requests.clear()
+            console.requested.clear()
+            await asyncio.sleep(1)
+            if console.brokers.counts()["DescribeLogDirs"]:
+                readings += 1
+                assert console.requested[ApiKey.LIST_OFFSETS, HIDDEN] == 1
+        assert readings == 3
 
     console.run(scenario)
 

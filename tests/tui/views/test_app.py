@@ -104,6 +104,13 @@ async def test_very_long_connection_error_is_shown_in_full_before_any_data_loads
         assert "Retrying automatically." in ui.text
 
 
+async def test_every_key_ends_the_rest_of_the_feed() -> None:
+    async with console(small()) as ui:
+        assert ui.feed.rests_ended == 0
+        await ui.press("3", "down", "slash", "a")
+        assert ui.feed.rests_ended >= 4
+
+
 async def test_repeated_message_shows_one_toast() -> None:
     async with console(small()) as ui:
         for _ in range(10):

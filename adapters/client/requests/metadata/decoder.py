@@ -18,7 +18,7 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.frozen import frozen, mutable
 
-__all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "run_steps", "strip_metadata_header"]
+__all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "run_steps", "split_metadata_header"]
 
 OnPart = Callable[[Sequence[TopicState]], None]
 
@@ -304,16 +304,16 @@ def _check_broker_started(header: MetadataHeader, *, has_topics: bool) -> None:
         raise NoResponseError("the broker is still starting")
 
 
-def strip_metadata_header(raw: RawMetadata) -> bytes:
-    """Return the response's bytes from the topics on.
+def split_metadata_header(raw: RawMetadata) -> tuple[MetadataHeader, bytes]:
+    """Return the response's header, and its bytes from the topics on.
 
     The header is unstable, because in KRaft mode each response names a different broker as the controller.
     """
     layout = metadata_layout(raw.version)
     with decoding("Metadata"):
         wire = WireReader(raw.data, is_flexible=layout.is_flexible)
-        read_header(wire, layout)
-        return raw.data[wire.position :]
+        header = read_header(wire, layout)
+        return header, raw.data[wire.position :]
 
 
 def _decode_named(raw: RawMetadata, regions: ReplicaArrayCache) -> Steps[NamedMetadata]:
