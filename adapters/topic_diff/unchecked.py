@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from typing import Final
 
@@ -20,8 +21,7 @@ class Unchecked:
     def add(self, what: str, cluster: str, reason: object, name: str | None = None) -> None:
         """Note that `what` is unknown on a cluster, for the topic or group `name` or for all."""
         # Errors usually repeat the name, which must not keep them apart.
-        words = (word for word in str(reason).split() if name is None or name not in word)
-        key = what, cluster, " ".join(words)
+        key = what, cluster, str(reason) if name is None else _without_name(str(reason), name)
         self._reasons.setdefault(key, str(reason).rstrip("."))
         if name is not None:
             self._names[key][name] = None
@@ -38,3 +38,9 @@ class Unchecked:
         what, cluster, _ = key
         names = f" of {first_few(list(self._names[key]), _MAX_NAMES)}" if key in self._names else ""
         return f"{what}{names} on {cluster}: {reason}"
+
+
+def _without_name(reason: str, name: str) -> str:
+    """Remove the words that name a resource or one of its partitions, but not those that only contain the name."""
+    whole = re.compile(rf"(?<!\w){re.escape(name)}(?!\w)")
+    return " ".join(word for word in reason.split() if not whole.search(word))
