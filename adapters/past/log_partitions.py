@@ -245,8 +245,10 @@ class PartitionEvents:
                 replicas = intern_replicas(dict.fromkeys(seen))
             self._assign(topic, index, replicas, isr)
         for kind, before, after, causes in steps:
-            if is_unclean or index in topic.moving:
-                causes = replace(causes, is_unclean=is_unclean, is_moving=not is_unclean)
+            if is_unclean:
+                causes = replace(causes, is_unclean=True)
+            elif index in topic.moving:
+                causes = causes.with_reassignment(kind, adding)
             self._builder(causes).add(kind, topic.name, index, before, after, ABSENT)
 
     def _builder(self, causes: PossibleCauses) -> ChangeBlockBuilder:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -16,7 +16,7 @@ from ktui.adapters.cluster.partitions import (
     partition_at,
     unpack_changed_rows,
 )
-from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, lookup_replicas
 from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.timeline.changes import ABSENT, ChangeBlock, ChangeBlockBuilder, ChangeRow
@@ -34,11 +34,15 @@ from ktui.adapters.timeline.reassignments import ReassignmentDetector
 
 type RowSink = tuple[Callable[[ChangeRow], None], int, int, int]
 """The destination of a change row: the function that appends it, the kind number, and the before and after values."""
+type _Moving = Mapping[int, tuple[int, ...]]
+"""The replicas that each partition's reassignment is adding."""
+type _Combination = tuple[int, int, tuple[int, ...] | None]
+"""The before and after values, and the replicas being added, or None without a reassignment."""
 _UNCLEAN: Final = PossibleCauses(is_unclean=True)
 
 
-class _RowSinkCache(dict[tuple[int, int, bool], tuple[RowSink, ...]]):
-    """A cache of the rows to emit for each (before, after, is being reassigned) combination.
+class _RowSinkCache(dict[_Combination, tuple[RowSink, ...]]):
+    """A cache of the rows to emit for each combination of values.
 
     A burst of changes has few distinct combinations, so each is classified only once.
     """
@@ -52,12 +56,14 @@ class _RowSinkCache(dict[tuple[int, int, bool], tuple[RowSink, ...]]):
         self._steps = steps
         self._rows_for = rows_for
 
-    def __missing__(self, key: tuple[int, int, bool]) -> tuple[RowSink, ...]:
+    def __missing__(self, key: _Combination) -> tuple[RowSink, ...]:
         """Classify a new combination of values, and cache the destinations of its rows."""
-        before, after, is_moving = key
+        before, after, adding = key
         sinks = self[key] = tuple(
             (
-                self._rows_for(causes.with_reassignment() if is_moving else causes).values.extend,
+                self._rows_for(
+                    causes if adding is None else causes.with_reassignment(kind, adding)
+                ).values.extend,
                 KIND_NUMBERS[kind],
                 was,
                 now,
@@ -65,6 +71,17 @@ class _RowSinkCache(dict[tuple[int, int, bool], tuple[RowSink, ...]]):
             for kind, was, now, causes in self._steps(before, after)
         )
         return sinks
+
+
+def _adding(topic: Topic) -> _Moving:
+    """Return the replicas that each moving partition is adding. If the source does not say, any of them may be new."""
+    known = dict(topic.adding)
+    replicas = column(topic.table, Column.REPLICAS)
+    return {
+        index: known[index] if index in known else lookup_replicas(replicas[index])
+        for index in topic.moving
+        if index < len(replicas)
+    }
 
 
 class TopicDiffer:
@@ -143,19 +160,19 @@ class TopicDiffer:
 
     def _compare_topic(self, old: Topic, new: Topic, rows: bytes | None) -> None:
         """Record the partition and reassignment changes between two states of the same topic."""
-        moving: Collection[int] = ()
+        moving: _Moving = {}
         unlisted = self._moves.unlisted(new.name)
         if old.moving or new.moving or unlisted:
-            moving = {*old.moving, *new.moving, *unlisted}
+            moving = {**unlisted, **_adding(old), **_adding(new)}
         if old.table is not new.table:
             self._compare_tables(old, new, rows, moving)
-        if moving and old.moving != new.moving:
+        if old.moving != new.moving:
             for step in self._moves.transitions(old, new):
                 self._add_row(
                     PossibleCauses(is_moving=True), step.kind, new, step.index, step.before, step.after
                 )
 
-    def _compare_tables(self, old: Topic, new: Topic, rows: bytes | None, moving: Collection[int]) -> None:
+    def _compare_tables(self, old: Topic, new: Topic, rows: bytes | None, moving: _Moving) -> None:
         """Record added partitions and changes of replicas, leaders and ISRs, including unclean elections.
 
         `rows` holds the changed rows if the source already knows them.
@@ -181,7 +198,7 @@ class TopicDiffer:
                     self._add_unclean(verdict, old, new, index)
                     unclean.add(index)
                     continue
-                for extend, kind, was, now in self._leader_sinks[leader, leader_now, index in moving]:
+                for extend, kind, was, now in self._leader_sinks[leader, leader_now, moving.get(index)]:
                     extend((kind, number, index, was, now, epoch_now))
         for index, _, epoch, isr, _, _, isr_now, _ in unpack_changed_rows(rows):
             if isr != isr_now and epoch >= 0:
@@ -192,7 +209,7 @@ class TopicDiffer:
                 if index in unclean:
                     self._add_isr_after_unclean(name, index, isr, isr_now)
                     continue
-                for extend, kind, was, now in self._isr_sinks[isr, isr_now, index in moving]:
+                for extend, kind, was, now in self._isr_sinks[isr, isr_now, moving.get(index)]:
                     extend((kind, number, index, was, now, ABSENT))
 
     def _compare_replicas(self, old: Topic, new: Topic, shared: int, moving: Collection[int]) -> None:

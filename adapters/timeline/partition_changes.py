@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final
 
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
@@ -21,8 +22,13 @@ class PossibleCauses:
     """Whether the change is an unclean election or results from one. No broker's departure or return explains those.
     """
 
-    def with_reassignment(self) -> PossibleCauses:
-        """Return a copy that includes a reassignment as a possible cause."""
+    def with_reassignment(self, kind: EventKind, adding: Collection[int]) -> PossibleCauses:
+        """Return the causes of a change in a partition whose reassignment is adding these replicas.
+
+        The reassignment is one of them, unless the change only returns original replicas to the ISR.
+        """
+        if kind is EventKind.ISR_EXPANDED and set(self.back).isdisjoint(adding):
+            return self
         return PossibleCauses(self.away, self.back, is_moving=True)
 
 

@@ -75,9 +75,9 @@ class ReassignmentDetector:
     _pending: dict[str, dict[int, tuple[int, int]]] = field(default_factory=dict)
     _unlisted: dict[str, dict[int, _Unlisted]] = field(default_factory=dict)
 
-    def unlisted(self, name: str) -> Collection[int]:
-        """Return a topic's partitions whose reassignment has left the list, but has not been reported as ended."""
-        return self._unlisted.get(name, ())
+    def unlisted(self, name: str) -> dict[int, tuple[int, ...]]:
+        """Return the new replicas of each reassignment that has left the list, but has not been reported as ended."""
+        return {index: each.adding for index, each in self._unlisted.get(name, {}).items()}
 
     def transitions(self, old: Topic, new: Topic) -> Iterator[ReassignmentTransition]:
         """Yield the reassignments that started or ended between two states of a topic."""

@@ -267,3 +267,20 @@ async def test_log_over_the_limit_yields_its_newest_part(monkeypatch: pytest.Mon
     assert controller.quorum.sent_bytes < 10_000
     assert window.batches[-1].last_offset == controller.quorum.end - 2
     assert window.ends_at - HOUR < window.begins_at <= window.batches[0].timestamp_ms / 1000
+
+
+async def test_reassignment_is_the_cause_only_when_a_new_replica_joins_the_isr() -> None:
+    controller = quiet_until_recently()
+    for records in (
+        [build.topic("new", topic_id(9)), build.partition(0, topic_id(9))],
+        [build.change(0, topic_id(9), isr=[1, 2])],
+        [build.change(0, topic_id(9), replicas=[1, 2, 4, 3], adding=[4], removing=[3])],
+        [build.change(0, topic_id(9), isr=[1, 2, 3])],
+        [build.change(0, topic_id(9), replicas=[1, 2, 4], isr=[1, 2, 4], adding=[], removing=[])],
+    ):
+        controller.write(records)
+        controller.wait(60)
+    past = await read(await connected(controller))
+    expansions = {entry.after: entry.cause for entry in entries(past) if entry.kind == "isr-expanded"}
+    assert expansions[1, 2, 3] is None
+    assert expansions[1, 2, 4].kind == "reassignment-started"

@@ -115,3 +115,24 @@ def test_each_end_is_counted_in_the_group_of_its_start() -> None:
         "1 partition reassigned from broker 2: 1 ISR shrink, 1 ISR expansion, 1 reassignment canceled, ended after 10s",
         "a-3 being reassigned: ongoing",
     ]
+
+
+@pytest.mark.parametrize("source", [LOG, ZK])
+def test_original_replica_that_rejoins_the_isr_belongs_to_its_brokers_outage(source: SourceName) -> None:
+    def draining(*isr: int) -> TopicState:
+        moving = topic("a", replace(row((1, 3, 2)), isr=isr), moving=(0,))
+        return replace(moving, adding=((0, (3,)),))
+
+    cluster = started(source, state(row((1, 2))))
+    cluster.apply(cluster.topics(draining(1, 2)))
+    cluster.wait(30)
+    cluster.apply(cluster.brokers(1, 3, 4), cluster.topics(draining(1)))
+    cluster.wait(30)
+    cluster.apply(cluster.brokers(1, 2, 3, 4), cluster.topics(draining(1, 2)))
+    cluster.wait(30)
+    cluster.apply(cluster.topics(draining(1, 2, 3)))
+    cluster.wait(30)
+    assert [line for line in cluster.lines() if line.startswith("isr-expanded")] == [
+        "isr-expanded a-0 (1,) → (1, 2) ← broker-joined 2",
+        "isr-expanded a-0 (1, 2) → (1, 2, 3) ← reassignment-started None",
+    ]
