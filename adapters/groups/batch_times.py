@@ -27,6 +27,7 @@ _ENTRY_BYTES: Final = 800
 _MAX_AGE_S: Final = 600.0
 _MAX_AGE_WITHOUT_ID_S: Final = 60.0
 """Without a topic ID, a recreated topic looks like its predecessor."""
+_MAX_TRANSACTIONAL_TOPICS: Final = 10_000
 _SMALL_BATCH_RECORDS: Final = 16
 
 _Log = tuple[str, bytes | None, int, int]
@@ -113,6 +114,8 @@ class BatchTimesCache:
             self._size -= evicted.size
             if not self._batches[oldest]:
                 del self._batches[oldest]
+        if len(self.transactional_topics) > _MAX_TRANSACTIONAL_TOPICS:
+            self.transactional_topics.clear()  # Most of them may have been deleted.
 
 
 def _identify(topic: Topic, partition: int) -> _Log:

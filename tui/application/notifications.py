@@ -52,7 +52,15 @@ class NotifyingApp(App[Any]):
         """Dismiss the visible notifications that have this text."""
         for notification in self._visible_notifications():
             if notification.message == text:
-                self._unnotify(notification)
+                self._dismiss(notification)
+
+    def _dismiss(self, notification: Notification) -> None:
+        """Dismiss a notification. Textual would leave the container of its toast mounted forever."""
+        self._unnotify(notification)
+        for screen in self.screen_stack:
+            for holder in screen.query("ToastHolder"):
+                if (holder.id or "").endswith(notification.identity):
+                    holder.remove()
 
     def show_feedback(self, message: str) -> None:
         """Show brief feedback for a key press, replacing the previous feedback."""
@@ -85,7 +93,7 @@ class NotifyingApp(App[Any]):
             # A change can fail while the user is busy elsewhere, so the next key press does not prove that the
             # error was seen.
             if (is_read or younger_too) if is_refusal else (is_read and notification.severity != "error"):
-                self._unnotify(notification)
+                self._dismiss(notification)
 
     def _is_notification_visible(self, text: str) -> bool:
         """Return whether a notification with this text is visible."""

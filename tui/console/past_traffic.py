@@ -204,7 +204,11 @@ class PastTrafficSource:
     ) -> PastTraffic:
         from ktui.adapters.rates.past.history import TrafficHistory
 
-        self._history = self._history or TrafficHistory(cluster.pool, is_diagnosed_slow=self._is_slow)
+        self._history = self._history or TrafficHistory(
+            cluster.pool,
+            is_diagnosed_slow=self._is_slow,
+            topic_exists=lambda name: self._state.snapshot.topics.get(name) is not None,
+        )
         # The smoothed rate of a slow topic outlasts its last record, which would pass for an old timestamp.
         active = {
             topic.name

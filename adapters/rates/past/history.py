@@ -77,10 +77,12 @@ class TrafficHistory:
         pool: BrokerPool,
         timeout_s: float = 10.0,
         is_diagnosed_slow: Callable[[int], bool] = lambda _: False,
+        topic_exists: Callable[[str], bool] = lambda _: True,
     ) -> None:
         self.lookups = 0
         """The number of lookups so far. A lookup is one partition at one timestamp."""
         self._is_diagnosed_slow = is_diagnosed_slow
+        self._topic_exists = topic_exists
         self._automatic_left = AUTOMATIC_LOOKUPS
         self._pool = pool
         self._timeout_s = timeout_s
@@ -145,15 +147,17 @@ class TrafficHistory:
             await self._check_ordering(query, searches, local)
 
     def _evict(self, query: TrafficQuery, searches: Searches) -> None:
-        """Drop the lookups of recreated topics and, if the cache is full, of all topics outside the query."""
+        """Drop the lookups of deleted and recreated topics and, if the cache is full, all those outside the query."""
         ids = {topic.name: topic.id for topic in query.topics}
         recreated = {name for name, topic_id in ids.items() if self._topic_ids.get(name) != topic_id}
-        self._topic_ids |= ids
+        self._topic_ids = {
+            name: one for name, one in self._topic_ids.items() if self._topic_exists(name)
+        } | ids
         is_full = sum(map(len, self._cache.values())) > _MAX_CACHED_LOOKUPS
         self._cache = {
             key: index
             for key, index in self._cache.items()
-            if key[0] not in recreated and (key in searches or not is_full)
+            if key[0] in self._topic_ids and key[0] not in recreated and (key in searches or not is_full)
         }
 
     async def _read_configs(self, query: TrafficQuery, searches: Searches) -> set[str]:

@@ -21,7 +21,7 @@ import pyte
 from tests.benchmarks.counted.brokers import BusyCluster
 from tests.benchmarks.counted.network import Network
 
-Mode = Literal["calls", "instructions", "functions"]
+Mode = Literal["calls", "instructions", "functions", "nothing"]
 """What a process counts. Counting calls takes instructions, so those need a run of their own."""
 Counts = dict[str, int]
 Scenario = Callable[["Process"], Counts]
@@ -139,6 +139,11 @@ class Process(ExitStack):
             **(self.network.totals if traffic else {}),
             "terminal bytes": self._drawn_bytes,
         }
+
+    def live_objects(self) -> Counts:
+        """Return the numbers of live objects by type, and of the items in containers by their owner."""
+        self._query("dump_live_objects")
+        return marshal.loads((self.home / "objects").read_bytes())
 
     def start(self, *job: object) -> None:
         """Start a method of the `Probe` on the main thread."""

@@ -159,6 +159,7 @@ class ConsoleMemory:
 
     def note_command(self, text: str) -> None:
         self._commands[text] = self._clock()
+        self._commands = {each: self._commands[each] for each in self.commands}
         self._has_changes = True
 
     def note_fields(self, topic: str, fields: str) -> None:

@@ -103,6 +103,15 @@ class Probe:
         with open("functions", "wb") as file:  # noqa: PTH123 - importing pathlib is ktui's cost
             marshal.dump(dict(meter.by_function), file)
 
+    def dump_live_objects(self):
+        from tests.benchmarks.counted.inside.census import live_objects
+
+        with open("objects", "wb") as file:  # noqa: PTH123 - as above
+            marshal.dump(live_objects(), file)
+
+    def lower_limits(self):
+        import_module(f"{__package__}.census").lower_limits()
+
     def dump_instructions(self):
         """Return the ID of a fork that has ended. Cachegrind reports only at exit, and a fork inherits the count."""
         if not (pid := os.fork()):

@@ -25,7 +25,7 @@ def count_by_function(frame, event, argument):
         by_function[f"{module}:{frame.f_code.co_qualname}"] += 1
 
 
-PROFILERS = {"calls": count_event, "functions": count_by_function, "instructions": None}
+PROFILERS = {"calls": count_event, "functions": count_by_function, "instructions": None, "nothing": None}
 
 
 def uncounted(function):
