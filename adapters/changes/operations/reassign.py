@@ -629,7 +629,8 @@ def _plan_lines(change: Reassign, current: Mapping[TopicPartition, Replicas]) ->
 
 def _full_speed_warnings(change: Reassign, current: Mapping[TopicPartition, Replicas]) -> Iterator[str]:
     replicas = sum(len(set(new) - set(current[key])) for key, new in change.moves.items())
-    if replicas and change.throttle is None:
+    has_throttle = change.earlier_rates is not None and bool(change.earlier_rates.throttled)
+    if replicas and change.throttle is None and not has_throttle:  # Another warning describes that throttle.
         yield (
             f"{counted(replicas, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
             "clients."

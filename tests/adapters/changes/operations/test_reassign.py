@@ -174,7 +174,9 @@ async def test_reassignment_plan_warns_that_the_new_throttle_replaces_an_existin
     )
     assert any("Keep ktui running so that it can remove the throttle" in warning for warning in warnings)
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings
-    assert not any("already throttled" in warning for warning in warnings)
+    assert not any("already throttled" in warning or "full speed" in warning for warning in warnings)
+    cluster.broker_configs = {}
+    assert "at full speed" in " ".join((await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings)
 
 
 async def test_reassignment_plan_warns_about_replicas_that_stay_on_a_down_broker(
