@@ -25,6 +25,7 @@ from ktui.adapters.timeline.partition_changes import (
     NO_CAUSES,
     PartitionTransition,
     PossibleCauses,
+    RunningMove,
     isr_transitions,
     leader_transitions,
 )
@@ -248,7 +249,7 @@ class PartitionEvents:
             if is_unclean:
                 causes = replace(causes, is_unclean=True)
             elif index in topic.moving:
-                causes = causes.with_reassignment(kind, adding)
+                causes = causes.with_reassignment(kind, RunningMove.of(adding, topic.isrs[index]))
             self._builder(causes).add(kind, topic.name, index, before, after, ABSENT)
 
     def _builder(self, causes: PossibleCauses) -> ChangeBlockBuilder:

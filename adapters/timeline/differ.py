@@ -26,6 +26,7 @@ from ktui.adapters.timeline.partition_changes import (
     NO_CAUSES,
     PartitionTransition,
     PossibleCauses,
+    RunningMove,
     is_outside_isr,
     isr_transitions,
     leader_transitions,
@@ -34,10 +35,9 @@ from ktui.adapters.timeline.reassignments import ReassignmentDetector
 
 type RowSink = tuple[Callable[[ChangeRow], None], int, int, int]
 """The destination of a change row: the function that appends it, the kind number, and the before and after values."""
-type _Moving = Mapping[int, tuple[int, ...]]
-"""The replicas that each partition's reassignment is adding."""
-type _Combination = tuple[int, int, tuple[int, ...] | None]
-"""The before and after values, and the replicas being added, or None without a reassignment."""
+type _Moving = Mapping[int, RunningMove]
+type _Combination = tuple[int, int, RunningMove | None]
+"""The before and after values, and the partition's reassignment if it has one."""
 _UNCLEAN: Final = PossibleCauses(is_unclean=True)
 
 
@@ -58,11 +58,11 @@ class _RowSinkCache(dict[_Combination, tuple[RowSink, ...]]):
 
     def __missing__(self, key: _Combination) -> tuple[RowSink, ...]:
         """Classify a new combination of values, and cache the destinations of its rows."""
-        before, after, adding = key
+        before, after, move = key
         sinks = self[key] = tuple(
             (
                 self._rows_for(
-                    causes if adding is None else causes.with_reassignment(kind, adding)
+                    causes if move is None else causes.with_reassignment(kind, move)
                 ).values.extend,
                 KIND_NUMBERS[kind],
                 was,
@@ -73,7 +73,7 @@ class _RowSinkCache(dict[_Combination, tuple[RowSink, ...]]):
         return sinks
 
 
-def _adding(topic: Topic) -> _Moving:
+def _adding(topic: Topic) -> dict[int, tuple[int, ...]]:
     """Return the replicas that each moving partition is adding. If the source does not say, any of them may be new."""
     known = dict(topic.adding)
     replicas = column(topic.table, Column.REPLICAS)
@@ -163,7 +163,13 @@ class TopicDiffer:
         moving: _Moving = {}
         unlisted = self._moves.unlisted(new.name)
         if old.moving or new.moving or unlisted:
-            moving = {**unlisted, **_adding(old), **_adding(new)}
+            isrs = column(new.table, Column.ISR)
+            adding = unlisted | _adding(old) | _adding(new)
+            moving = {
+                index: RunningMove.of(each, isrs[index])
+                for index, each in adding.items()
+                if index < len(isrs)
+            }
         if old.table is not new.table:
             self._compare_tables(old, new, rows, moving)
         if old.moving != new.moving:

@@ -3,12 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
 from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.frozen import frozen
+
+
+class RunningMove(NamedTuple):
+    """A partition's reassignment at the time of a change."""
+
+    adding: tuple[int, ...]
+    is_copying: bool
+    """Whether a new replica is still out of sync. Until then, Kafka keeps the original replicas and the leader."""
+
+    @classmethod
+    def of(cls, adding: Collection[int], isr: int) -> RunningMove:
+        """Return the move that adds these replicas, given the number of the ISR after the change."""
+        return cls(tuple(adding), not set(adding) <= set(lookup_replicas(isr)))
 
 
 @frozen
@@ -22,12 +35,14 @@ class PossibleCauses:
     """Whether the change is an unclean election or results from one. No broker's departure or return explains those.
     """
 
-    def with_reassignment(self, kind: EventKind, adding: Collection[int]) -> PossibleCauses:
-        """Return the causes of a change in a partition whose reassignment is adding these replicas.
+    def with_reassignment(self, kind: EventKind, move: RunningMove) -> PossibleCauses:
+        """Return the causes of a change in a partition that is being reassigned.
 
-        The reassignment is one of them, unless the change only returns original replicas to the ISR.
+        The reassignment is one of them, unless an original replica returns to the ISR, or leaves too early for that.
         """
-        if kind is EventKind.ISR_EXPANDED and set(self.back).isdisjoint(adding):
+        if kind is EventKind.ISR_EXPANDED and set(self.back).isdisjoint(move.adding):
+            return self
+        if move.is_copying and self.away and set(self.away).isdisjoint(move.adding):
             return self
         return PossibleCauses(self.away, self.back, is_moving=True)
 

@@ -136,3 +136,21 @@ def test_original_replica_that_rejoins_the_isr_belongs_to_its_brokers_outage(sou
         "isr-expanded a-0 (1,) → (1, 2) ← broker-joined 2",
         "isr-expanded a-0 (1, 2) → (1, 2, 3) ← reassignment-started None",
     ]
+
+
+def test_polled_changes_that_precede_a_draining_brokers_departure_belong_to_its_outage() -> None:
+    def draining(leader: int, *isr: int) -> TopicState:
+        moving = topic(
+            "a", replace(row((1, 3, 2)), leader=leader, isr=isr, leader_epoch=3 - leader), moving=(0,)
+        )
+        return replace(moving, adding=((0, (3,)),))
+
+    cluster = started(SourceName.POLL, state(replace(row((1, 2)), leader=2)))
+    cluster.apply(cluster.topics(draining(2, 1, 2)))
+    cluster.wait(30)
+    cluster.apply(cluster.topics(draining(1, 1)))
+    cluster.wait(1)
+    cluster.apply(cluster.brokers(1, 3, 4))
+    cluster.wait(30)
+    changes = [line for line in cluster.lines() if line.startswith(("isr-shrank", "leader-moved"))]
+    assert [line.partition("← ")[2] for line in changes] == ["broker-left 2"] * 2
