@@ -114,7 +114,7 @@ def test_idle_console_shows_a_failed_broker_as_soon_as_an_active_one(
     assert _delay_s(fault, broker, phase, is_idle=True) <= _delay_s(fault, broker, phase, is_idle=False) + 0.1
 
 
-@pytest.mark.extended(unless=["*-1"])
+@pytest.mark.extended(unless=["*-2"])
 @pytest.mark.parametrize("phase", range(3))
 @pytest.mark.parametrize(
     ("may_describe_quorum", "later_s"), [(True, 0), (False, 1)], ids=["quorum", "denied"]
