@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.records.query_spec import RecordField
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.tail.field_kinds import FieldKind, field_kind
+from ktui.tui.views.tail.field_kinds import FieldKind, field_kind, field_rank
 from ktui.tui.views.tail.json_columns import (
     GAP,
     MAX_COLUMN_WIDTH,
@@ -53,7 +53,10 @@ def choose_columns(rows: Sequence[Row], room: int, named: Sequence[RecordField] 
     if len(constants) == len(others):
         constants = {}
     kinds = {path: field_kind(path[-1], texts[path]) for path in others if path not in constants}
-    ranked = sorted(kinds, key=lambda path: (kinds[path], -len(texts[path]), len(path)))
+    roots = {path[0] for path in kinds}
+    ranked = sorted(
+        kinds, key=lambda path: (field_rank(kinds[path], path[0], roots), -len(texts[path]), len(path))
+    )
 
     minor = frozenset(path for path in kinds if kinds[path] is FieldKind.ID_OR_TIME)
     titles = _titles([*texts, *wanted])

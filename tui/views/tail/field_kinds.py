@@ -39,6 +39,14 @@ def field_kind(name: str, texts: Collection[str]) -> FieldKind:
     return FieldKind.LONG_TEXT if is_long else FieldKind.WORD
 
 
+def field_rank(kind: FieldKind, root: str, roots: Collection[str]) -> tuple[bool, bool, FieldKind]:
+    """Return a sort key for a field below the top-level field `root`, which is one of `roots`.
+
+    The `before` of a change event, such as Debezium's, is outdated, so it must not displace the `after`.
+    """
+    return kind is FieldKind.ID_OR_TIME, root == "before" and "after" in roots, kind
+
+
 def _is_id_or_time(text: str) -> bool:
     if _NUMBER.fullmatch(text):
         return len(text.partition(".")[0]) >= _MIN_SEQUENCE_DIGITS

@@ -17,7 +17,7 @@ from ktui.adapters.records.tail_snapshot import RecordWindow, TailSnapshot
 from ktui.adapters.records.visitors import is_withheld
 from ktui.tui.text.labels import ABSENT
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.tail.field_kinds import FieldKind, field_kind
+from ktui.tui.views.tail.field_kinds import FieldKind, field_kind, field_rank
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, cut_line, wrap_line
 
@@ -88,7 +88,7 @@ def _compare(earlier: Record, record: Record, decoder: Decoder) -> tuple[Sequenc
         return (), "too large to compare"
     try:
         found = changed_fields(parse_json_last_wins(old.text), parse_json_last_wins(new.text))
-        changes = sorted(islice(found, _MAX_CHANGES), key=_kind)
+        changes = _ranked(list(islice(found, _MAX_CHANGES)))
     except ValueError, RecursionError:
         texts = _whole_text(earlier, old), _whole_text(record, new)
         changes = [FieldChange("value", *texts)] if texts[0] != texts[1] else []
@@ -101,6 +101,15 @@ def _compare(earlier: Record, record: Record, decoder: Decoder) -> tuple[Sequenc
 
 def _whole_text(record: Record, decoded: DecodedText) -> str:
     return ABSENT if record.value is None else decoded.text or '""'
+
+
+def _ranked(changes: Sequence[FieldChange]) -> list[FieldChange]:
+    roots = set(map(_root, changes))
+    return sorted(changes, key=lambda change: field_rank(_kind(change), _root(change), roots))
+
+
+def _root(change: FieldChange) -> str:
+    return change.path.partition(".")[0]
 
 
 def _kind(change: FieldChange) -> FieldKind:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from itertools import pairwise
 
 import pytest
 
@@ -49,6 +50,12 @@ def test_history_of_a_key_shows_the_field_that_changes_at_80_columns(envelope, c
     heading, *rows = table(history(envelope)[:count])
     assert all(state in cells for state, cells in zip(STATES, rows, strict=False))
     assert not {"specversion", "total", "currency", "version", "producer"} & set(heading)
+
+
+def test_old_row_of_a_change_event_does_not_displace_the_new_row() -> None:
+    states = [{"carrier": state.lower(), "status": state} for state in STATES]
+    updates = [row({"before": old, "after": new, "op": "u"}) for old, new in pairwise(states)]
+    assert titles(choose_columns(updates, 40)) == ["after.carrier", "after.status"]
 
 
 def test_ids_and_times_come_last_and_long_values_lose_their_shared_prefix() -> None:

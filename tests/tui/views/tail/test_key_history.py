@@ -42,7 +42,7 @@ async def test_preview_follows_the_cursor_and_claims_the_previous_record_only_wi
 def test_ids_and_timestamps_are_the_changes_that_are_left_out() -> None:
     heading, first = preview(history(debezium))[:2]
     assert heading.endswith("of 7 changes since this key's previous record (offset 971)")
-    assert first == 'before.status "NEW" → "PAID"   after.status "PAID" → "SHIPPED"'
+    assert first == 'after.status "PAID" → "SHIPPED"   before.status "NEW" → "PAID"'
 
 
 def test_other_keys_other_topics_and_null_keys_are_not_compared() -> None:
