@@ -59,7 +59,7 @@ def group_lines(record: Record, groups: GroupsSnapshot, now: float) -> tuple[Lin
         caveat = "  (others unknown)" if lines else "unknown: the offsets of some groups have not been read"
         lines[-1:] = [(*(lines[-1] if lines else ()), TextRun(caveat, Tone.MUTED))]
     elif not lines:
-        lines = [(TextRun("none has offsets in this partition", Tone.MUTED),)]
+        lines = [(TextRun("none that you may describe has offsets in this partition", Tone.MUTED),)]
     return tuple(
         (TextRun(" " * len(_LABEL) if number else _LABEL, Tone.MUTED), *line)
         for number, line in enumerate(lines)

@@ -32,8 +32,8 @@ def described(snapshot: GroupsSnapshot, now: float = NOW) -> list[str]:
         (part(0, None, 20), "app  no committed offset"),
         (part(0, None, 20, is_hidden=True), "app  unknown: its offset is hidden"),
         (part(0, 99, 20, status=LagStatus.BEYOND_END), "app  unknown: its offset 99 is beyond the end"),
-        (part(1, 99, 100), "none has offsets in this partition"),
-        (part(0, 99, 100, topic="payments"), "none has offsets in this partition"),
+        (part(1, 99, 100), "none that you may describe has offsets in this partition"),
+        (part(0, 99, 100, topic="payments"), "none that you may describe has offsets in this partition"),
     ],
 )
 def test_group_is_past_a_record_only_with_a_later_offset_in_its_partition(position, text: str) -> None:
