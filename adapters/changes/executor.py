@@ -86,7 +86,7 @@ from ktui.adapters.client.connections.guarded_profiles import added_safeguards, 
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_reader import check_outage_early
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
-from ktui.adapters.common.concurrency import gather_in_batches, gather_pair, in_background
+from ktui.adapters.common.concurrency import gather_in_batches, gather_pair, in_background, shielded
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -504,7 +504,10 @@ class ChangeExecutor:
             if saved_to:
                 saved = {"saved_to": [str(path) for path in saved_to]}
                 intent = replace(intent, parameters={**intent.parameters, **saved})
-            await asyncio.to_thread(self._audit.write_intent, intent)
+            await self._log_intent(intent, stages.interruption_message(plan))
+        except asyncio.CancelledError:
+            _delete_definitions(saved_to)
+            raise
         except AdapterError as refused:
             await asyncio.to_thread(_delete_definitions, saved_to)
             if not isinstance(refused, NothingToDoError):
@@ -539,6 +542,17 @@ class ChangeExecutor:
         return replace(
             outcome, saved_to=saved_to, notes=notes, rollback_command=rollback, is_backed_up=is_backed_up
         )
+
+    async def _log_intent(self, intent: AuditIntent, if_interrupted: str) -> None:
+        """Write the intent line. An interruption also logs a result, without which the change would look killed."""
+        writing = asyncio.get_running_loop().run_in_executor(None, self._audit.write_intent, intent)
+        try:
+            await shielded(writing)
+        except asyncio.CancelledError:
+            with contextlib.suppress(GuardError):
+                await writing
+                self._audit.write_result(intent, "not sent", if_interrupted)
+            raise
 
     def _while_sending(self, plan: ChangePlan) -> contextlib.AbstractAsyncContextManager[None]:
         if self._follower is None:

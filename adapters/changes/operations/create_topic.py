@@ -344,12 +344,9 @@ def _error_message(change: CreateTopic, result: ChangeResult) -> str | None:
     detail = broker_message_suffix(result)
     match result.code:
         case c if c in AUTHORIZATION_ERROR_CODES:
-            return (
-                f"Not authorized: creating {name} requires Create on the topic or on the cluster. Nothing was "
-                "created."
-            )
+            return f"Not authorized: {name} was not created. That requires Create on the topic or on the cluster."
         case c if c == ErrorCode.TOPIC_ALREADY_EXISTS:
-            return f"Topic {name} already exists. Nothing was created."
+            return f"Topic {name} already exists."
         case c if c == ErrorCode.INVALID_TOPIC_EXCEPTION:
             return f"The cluster rejected the topic name {name}{detail}"
         case c if c == ErrorCode.INVALID_PARTITIONS:

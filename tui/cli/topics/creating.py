@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
@@ -13,7 +14,7 @@ from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.observer import is_unapplied
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation, is_existing_topic_error
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
-from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
@@ -152,17 +153,29 @@ class _Creations:
                     print_error(f"note: {safe(warning)}")
             self._warned.update(plan.warnings)
             print_harms(plan)
+        printed: set[str] = set()  # The topics share a request, so each would report its loss.
+
+        def report_progress(progress: ChangeProgress) -> None:
+            if progress.message not in printed:
+                printed.add(progress.message)
+                report_lost(progress)
+
+        def report(outcome: ChangeOutcome) -> int:
+            notes = tuple(note for note in outcome.notes if note not in printed)
+            printed.update(notes)
+            return report_outcome(replace(outcome, notes=notes))
+
         unreported: dict[str, asyncio.Task[ChangeOutcome]] = {}
         try:
-            async with creating_together(self._executor, plans, report_lost) as tasks:
+            async with creating_together(self._executor, plans, report_progress) as tasks:
                 unreported = {plan.name: task for plan, task in zip(plans, tasks, strict=True)}
                 for plan in plans:
                     async with self._noting_result(plan):
-                        self._codes.append(report_outcome(await unreported.pop(plan.name)))
+                        self._codes.append(report(await unreported.pop(plan.name)))
         finally:
             for name, task in unreported.items():  # An interruption has ended these tasks.
                 try:
-                    report_outcome(task.result())
+                    report(task.result())
                 except (AdapterError, asyncio.CancelledError) as error:
                     self._errors += [error] if isinstance(error, AdapterError) else []
                     if is_unapplied(error):

@@ -11,6 +11,7 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.changes.audit import AuditLog
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.operations import delete_topics
@@ -96,6 +97,13 @@ async def test_fifty_topics_share_their_requests_but_not_their_outcomes(kafka, p
     assert outcomes(paths) == dict.fromkeys(names, "done")
 
 
+async def test_lost_response_of_a_batch_is_reported_once(kafka, capsys):
+    kafka.drop_next_response(ApiKey.CREATE_TOPICS)
+    await create("abc")
+    messages = capsys.readouterr().err
+    assert (messages.count("No confirmation arrived"), messages.count("The connection was lost")) == (1, 1)
+
+
 async def test_large_topics_do_not_share_a_request(kafka):
     assert await create("abc", partitions=200) == 0
     assert counts(kafka)[ApiKey.CREATE_TOPICS] == 2
@@ -174,6 +182,39 @@ async def test_interruption_leaves_each_sent_topic_unknown(kafka, paths, monkeyp
     assert len(take_interruptions()) == 50
     assert outcomes(paths) == dict.fromkeys(numbered(50), "unknown")
     assert capsys.readouterr().err.endswith(f"ktui: not created: n50\n{TO_FINISH}")
+
+
+async def test_interruption_while_an_intent_is_written_logs_its_result(kafka, paths, monkeypatch):
+    loop = asyncio.get_running_loop()
+    write_intent = AuditLog.write_intent
+
+    def interrupt(audit, intent):
+        if intent.subject.names == ("a",):
+            loop.call_soon_threadsafe(command.cancel)
+            time.sleep(0.05)  # A slow disk.
+        write_intent(audit, intent)
+
+    monkeypatch.setattr(AuditLog, "write_intent", interrupt)
+    command = asyncio.create_task(create("ab"))
+    with pytest.raises(asyncio.CancelledError):
+        await command
+    take_interruptions()
+    assert outcomes(paths)["a"] == "not sent"
+    assert not counts(kafka)[ApiKey.CREATE_TOPICS]
+
+
+@pytest.mark.parametrize("code", [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.TOPIC_ALREADY_EXISTS])
+async def test_refusal_of_one_topic_says_nothing_about_the_others(kafka, paths, monkeypatch, code):
+    create_topic = type(kafka)._create_topic
+
+    def refuse_a(cluster, call, topic):
+        return {"error_code": code} if topic.name == "a" else create_topic(cluster, call, topic)
+
+    monkeypatch.setattr(type(kafka), "_create_topic", refuse_a)
+    with pytest.raises(RequestError) as refusal:
+        await create("ab")
+    assert outcomes(paths) == {"a": "refused", "b": "done"}
+    assert "Nothing was" not in str(refusal.value)
 
 
 def with_groups(kafka, names):
