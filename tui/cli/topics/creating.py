@@ -128,12 +128,13 @@ class _Creations:
                     # An unknown outcome decides the exit code, because a refusal promises that nothing changed.
                     self._errors.sort(key=is_unapplied)
                     raise self._errors.pop(0)
-        except BaseException:
+        except BaseException as failure:
             for error in self._errors:
                 print_error(safe(str(error)))
             if self._not_created and len(self._plans) > 1:
                 print_error(f"not created: {safe(', '.join(self._not_created))}")
-                if len(self._not_created) < len(self._plans):
+                is_partial = len(self._not_created) < len(self._plans)
+                if is_partial and not any(map(_would_recur, (failure, *self._errors))):
                     print_error("To finish, run the same command with --if-not-exists.")
             raise
         return max(self._codes, default=ExitCode.DONE)
@@ -198,6 +199,11 @@ class _Creations:
         finally:
             if not is_missing:
                 del self._not_created[plan.name]
+
+
+def _would_recur(error: BaseException) -> bool:
+    """Return whether the same command with `--if-not-exists` would fail in the same way, as after a denial."""
+    return isinstance(error, RequestError) and not (error.is_retriable or is_existing_topic_error(error))
 
 
 @asynccontextmanager

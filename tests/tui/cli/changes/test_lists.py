@@ -119,6 +119,24 @@ async def test_topic_that_appears_after_the_plan_is_not_sent_and_ends_the_list_a
     assert capsys.readouterr().err.endswith(f"ktui: not created: n1, n50, n51\n{TO_FINISH}")
 
 
+@pytest.mark.parametrize(
+    ("code", "is_advised"),
+    [
+        (ErrorCode.TOPIC_AUTHORIZATION_FAILED, False),
+        (ErrorCode.POLICY_VIOLATION, False),
+        (ErrorCode.INVALID_REPLICATION_FACTOR, False),
+        (ErrorCode.TOPIC_ALREADY_EXISTS, True),
+    ],
+)
+async def test_rerun_is_advised_only_if_it_can_succeed(kafka, capsys, code, is_advised):
+    kafka.reject_next(ApiKey.CREATE_TOPICS, 0, code)
+    with pytest.raises(RequestError):
+        await create("abc", partitions=200)
+    printed = capsys.readouterr().err
+    assert "ktui: not created: c\n" in printed
+    assert (TO_FINISH in printed) is is_advised
+
+
 async def test_existing_topics_are_accepted_on_request(kafka, paths, monkeypatch):
     kafka.create("a")
     after_planning(monkeypatch, creating, AsyncMock(side_effect=lambda: kafka.create("b")))
