@@ -225,7 +225,7 @@ def _resolve_wall_time(wall_time: datetime, zone: tzinfo | None, name: str, *, i
     candidates = [_attach_zone(wall_time.replace(fold=fold), zone) for fold in (0, 1)]
     first, second = ((at.astimezone(UTC) - _EPOCH) // _MS for at in candidates)
     if is_day:
-        return first
+        return _select_by_zone_name(name, candidates, (first, first)) if name else first
     if first > second:
         raise ValueError("that time was skipped by a daylight saving change")
     if name:

@@ -161,3 +161,9 @@ def test_a_timestamp_without_a_zone_is_local_wall_clock_time(zone: tzinfo) -> No
         assert format_timestamp_ms(clock, zone)[11:16] == shown[11:]
         assert NOW - 86_400_000 < clock <= NOW
     assert all(advice.startswith(("that time was skipped", "that time occurred twice")) for advice in refused)
+
+
+@pytest.mark.parametrize("text", ["2026-01-01 PST", "2026-01-01 error", "yesterday foo"])
+def test_word_after_a_date_must_name_the_zone(text: str) -> None:
+    with pytest.raises(ValueError, match="the local time zone is UTC"):
+        parse_timestamp_ms(text, 1_800_000_000_000, UTC)
