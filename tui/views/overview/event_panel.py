@@ -134,7 +134,11 @@ def _moved_leaders_line(facts: OverviewFacts, width: int) -> str:
     was_seen = any(
         EventKind.LEADER_MOVED in group.counts for group in facts.timeline.groups[-MAX_SCANNED_GROUPS:]
     )
-    if not (is_fresh and health.not_preferred_leader) or was_seen or health.unhealthy:
+    # An outage takes all of a broker's leaders. A few non-preferred ones are normal, as after a reassignment.
+    has_lost_leaders = any(
+        share.leaders < health.not_preferred_leader for share in facts.snapshot.shares.values()
+    )
+    if not (is_fresh and has_lost_leaders) or was_seen or health.unhealthy or health.moving:
         return ""
     key = facts.key("events")
     text = f"Earlier: leaders moved, possibly in an outage. Press {key} for more"

@@ -70,3 +70,19 @@ def test_moved_leaders_point_to_events_if_nothing_else_tells_the_past(
     snapshot = kraft([topic("orders", [partition(0, [1, 2, 3], leader=leader)])])
     shown = replace(facts(snapshot, timeline=timeline(since=NOW - open_s)), is_past_unknown=is_unknown)
     assert ("Earlier: leaders moved" in lines(event_panel(shown, 76, 1))[0]) is points
+
+
+@pytest.mark.parametrize(
+    ("displaced", "moving", "points"),
+    [((0, 3, 6, 9), (), True), ((0,), (), False), ((0, 3, 6, 9), (0, 3, 6, 9), False)],
+    ids=["all of a broker's leaders", "one leader", "a reassignment"],
+)
+def test_only_a_broker_that_lost_its_leaders_suggests_an_outage(
+    displaced: tuple[int, ...], moving: tuple[int, ...], points: bool
+) -> None:
+    rows = []
+    for index in range(12):
+        replicas = [(index + step) % 3 + 1 for step in range(3)]
+        rows.append(partition(index, replicas, leader=replicas[index in displaced]))
+    shown = facts(kraft([topic("orders", rows, moving=moving)]), timeline=timeline(), is_past_unknown=True)
+    assert ("Earlier: leaders moved" in lines(event_panel(shown, 76, 1))[0]) is points
