@@ -20,8 +20,12 @@ class RunningMove(NamedTuple):
 
     @classmethod
     def of(cls, adding: Collection[int], isr: int) -> RunningMove:
-        """Return the move that adds these replicas, given the number of the ISR after the change."""
-        return cls(tuple(adding), not set(adding) <= set(lookup_replicas(isr)))
+        """Return the move that adds these replicas, given the number of the ISR after the change.
+
+        An ISR that is `NOT_LOADED` has not changed since the move began, so no new replica has joined it.
+        """
+        in_sync = () if isr == NOT_LOADED else lookup_replicas(isr)
+        return cls(tuple(adding), not set(adding).issubset(in_sync))
 
 
 @frozen

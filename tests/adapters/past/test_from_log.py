@@ -115,6 +115,15 @@ async def test_leader_that_an_old_controller_repeats_is_no_move() -> None:
     assert "some leader moves" in past.unknown
 
 
+async def test_leader_move_during_a_reassignment_is_listed_although_the_isr_is_unknown() -> None:
+    controller = quiet_until_recently()
+    controller.write([build.change(0, T0, replicas=[1, 2, 3, 4], adding=[4], removing=[3])])
+    controller.wait(60)
+    controller.write([build.change(0, T0, leader=2)])
+    past = await read(await connected(controller))
+    assert [entry.kind for entry in entries(past)] == ["reassignment-started", "leader-moved"]
+
+
 async def test_topics_configs_reassignments_and_unclean_elections_are_listed() -> None:
     controller = quiet_until_recently()
     for records in (
