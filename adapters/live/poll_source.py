@@ -426,8 +426,6 @@ class PollSource:
         self.each_controller.learn(response)
         self.cut_off.learn(response)
         self.controller.roles.on_quorum(None if response is None else response.quorum)
-        if response is not None:
-            self.topics.on_high_watermark(response.quorum.high_watermark)
 
     def _on_rest_end(self) -> None:
         """Cut short the longer pauses of the rest."""

@@ -34,8 +34,8 @@ topic per leader.
 
 | At rest | Interval |
 |---|---|
-| Metadata for all topics | 3 s, and at once if the quorum's high watermark suggests a change; 2 s without a quorum |
-| end offsets of off-screen topics below 1 msg/s | 3 s, and whenever the log directories are read |
+| Metadata for all topics | 2 s |
+| end offsets of off-screen topics below 1 msg/s | 2 s, and whenever the log directories are read |
 | reassignments | 30 s, and at once when a topic changes |
 | DescribeCluster | 10 s, as long as each second's Metadata lists the same brokers |
 

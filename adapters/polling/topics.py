@@ -32,7 +32,7 @@ from ktui.adapters.common.formats import and_more
 from ktui.adapters.polling.head_start import FIRST_METADATA_TIMEOUT_S
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-from ktui.adapters.polling.rest import REST_PERIOD_S, SHARED_RESPONSE_S, ChangeHint
+from ktui.adapters.polling.rest import REST_PERIOD_S, SHARED_RESPONSE_S
 
 PERIOD_S: Final = 1.0
 BYTES_PER_S: Final = 1_000_000
@@ -42,8 +42,6 @@ GENTLE_S: Final = 5.0
 """The longest interval for which the lower budget, `GENTLE_BYTES_PER_S`, applies."""
 _RESTING_BYTES_PER_S: Final = 10_000
 """The traffic budget while nothing changes, for intervals up to `REST_PERIOD_S`."""
-_UNHINTED_REST_PERIOD_S: Final = PERIOD_S + 1
-"""The longest interval at rest without a `ChangeHint`, so that a change shows at most a second later."""
 HURRIED_BYTES_PER_S: Final = 4_000_000
 """The traffic budget just after the brokers or the controller changed."""
 TIMEOUT_FACTOR: Final = 4
@@ -95,7 +93,6 @@ class TopicsPoller(Poller):
         """The number of responses that contained a change."""
         self._on_names = on_names
         self._requested_at = 0.0
-        self._hint = ChangeHint()
         self._invalidated: set[str] = set()
         """The topics that the next response reports even if they have not changed."""
         self._took_s: float | None = None
@@ -108,25 +105,14 @@ class TopicsPoller(Poller):
 
     def period_s(self) -> float:
         """Return the polling interval that keeps responses within the traffic budget."""
-        return max(self._active_period_s(), self._resting_period_s())
-
-    def _active_period_s(self) -> float:
-        return max(PERIOD_S, min(self.bytes / GENTLE_BYTES_PER_S, GENTLE_S), self.bytes / BYTES_PER_S)
-
-    def _resting_period_s(self) -> float:
-        longest_s = REST_PERIOD_S if self._hint.is_available else _UNHINTED_REST_PERIOD_S
-        return min(self.bytes // _RESTING_BYTES_PER_S, longest_s) if self.is_resting else 0
+        gentle_s = min(self.bytes / GENTLE_BYTES_PER_S, GENTLE_S)
+        resting_s = min(self.bytes // _RESTING_BYTES_PER_S, REST_PERIOD_S) if self.is_resting else 0
+        return max(PERIOD_S, gentle_s, resting_s, self.bytes / BYTES_PER_S)
 
     @property
     def is_resting(self) -> bool:
         """Return whether the console rests and all partitions are in sync."""
         return self.state.is_resting and not (self._short or self.is_covered)
-
-    def on_high_watermark(self, high_watermark: int) -> None:
-        """Skip the part of the interval that the rest has added, if the metadata log suggests a change."""
-        may_have_changed = self._hint.observe(high_watermark)
-        if may_have_changed and self._resting_period_s() > self._active_period_s():
-            super().hurry()
 
     @property
     def covers_visible_topics(self) -> bool:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from typing import Any, Final
 
 import pytest
@@ -12,9 +11,9 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.polling import topics
+from ktui.adapters.polling.rest import REST_PERIOD_S
 from ktui.adapters.rates.sampling import poller as rates_poller
 from tests.adapters.live.proxied_cluster import Proxied
-from tests.support.network import distant_cluster
 from tests.support.network.distant_cluster import Values
 from tests.support.virtual_time import seconds_until
 
@@ -25,18 +24,15 @@ ACTIVE_S: Final = IDLE_S % 9 + 9
 """A short time that leaves the routine probes of three brokers in the same phase."""
 BROKER_FAULTS: Final = ("killed", "killed-behind-proxy", "hung", "hung-behind-proxy")
 HIDDEN: Final = "hidden"
-_NO_OPS_PER_S: Final = 2
 
 
 class Cluster(Proxied):
-    """Brokers with a topic that is off the screen, and an idle controller that appends no-op records."""
+    """Brokers with a topic that is off the screen."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, *, may_describe_quorum: bool) -> None:
         super().__init__(monkeypatch)
         self.topics = {"orders": (2, 3, 1), HIDDEN: (1,)}
         self._is_isr_short = False
-        self._changes = 0
-        monkeypatch.setitem(distant_cluster._HANDLERS, ApiKey.DESCRIBE_QUORUM, self._quorum)
         monkeypatch.setattr(topics, "_RESTING_BYTES_PER_S", 10)
         monkeypatch.setattr(rates_poller, "_MIN_RESTING_BYTES", 0)
         monkeypatch.setattr(rates_poller, "_MIN_TOPICS_WITH_HISTORY", 0)
@@ -56,10 +52,8 @@ class Cluster(Proxied):
                     self.closing.add(broker)
             case "new-leader":
                 self.topics[HIDDEN] = (broker,)
-                self._changes += 1
             case "shrunken-isr":
                 self._is_isr_short = True
-                self._changes += 1
 
     async def until_shown(self, fault: str, broker: int) -> float:
         if fault in BROKER_FAULTS:
@@ -70,12 +64,6 @@ class Cluster(Proxied):
             return bool(topic.health.unhealthy) or column(topic.table, Column.LEADER)[0] == broker
 
         return await seconds_until(is_shown)
-
-    def _quorum(self, request: Any, broker: int) -> Values:
-        response = distant_cluster._quorum(request, broker)
-        high_watermark = int(time.monotonic() * _NO_OPS_PER_S + 0.5) + self._changes
-        response["topics"][0]["partitions"][0]["high_watermark"] = high_watermark
-        return response
 
     def _metadata(self, request: Any, broker: int) -> Values:
         response = super()._metadata(request, broker)
@@ -114,17 +102,15 @@ def test_idle_console_shows_a_failed_broker_as_soon_as_an_active_one(
     assert _delay_s(fault, broker, phase, is_idle=True) <= _delay_s(fault, broker, phase, is_idle=False) + 0.1
 
 
-@pytest.mark.extended(unless=["*-2"])
-@pytest.mark.parametrize("phase", range(3))
-@pytest.mark.parametrize(
-    ("may_describe_quorum", "later_s"), [(True, 0), (False, 1)], ids=["quorum", "denied"]
-)
+@pytest.mark.extended(unless=["*-quorum-*"])
+@pytest.mark.parametrize("phase", range(REST_PERIOD_S))
+@pytest.mark.parametrize("may_describe_quorum", [True, False], ids=["quorum", "denied"])
 @pytest.mark.parametrize("fault", ["new-leader", "shrunken-isr"])
 def test_idle_console_shows_a_change_of_an_off_screen_topic_within_a_second_of_an_active_one(
-    fault: str, may_describe_quorum: bool, later_s: float, phase: int
+    fault: str, may_describe_quorum: bool, phase: int
 ) -> None:
     idle_s, active_s = (
         _delay_s(fault, 2, phase, is_idle=is_idle, may_describe_quorum=may_describe_quorum)
         for is_idle in (True, False)
     )
-    assert idle_s <= active_s + later_s + 0.1
+    assert idle_s <= active_s + 1.1

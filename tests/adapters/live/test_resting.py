@@ -122,7 +122,7 @@ class Console:
 @pytest.mark.parametrize(
     ("name", "rests", "pace", "expected"),
     [
-        (HIDDEN, True, 1, (2, 2)),
+        (HIDDEN, True, 1, (3, 3)),
         (VISIBLE, True, 1, (6, 6)),
         (HIDDEN, False, 1, (6, 6)),
         (HIDDEN, True, 2, (3, 3)),
@@ -181,7 +181,7 @@ def test_burst_on_an_idle_topic_is_counted_in_full_and_restores_normal_polling(
         await asyncio.sleep(0.5)
         assert (await console.polls(HIDDEN))[1] == 6
         await asyncio.sleep(60)
-        assert (await console.polls(HIDDEN))[1] == 2
+        assert (await console.polls(HIDDEN))[1] == 3
         for key in (HIDDEN, CLUSTER):
             samples = rates.view.spark(key, 90)
             assert None not in samples
@@ -190,7 +190,7 @@ def test_burst_on_an_idle_topic_is_counted_in_full_and_restores_normal_polling(
     console.run(scenario)
 
 
-@pytest.mark.parametrize(("per_s", "samples"), [(0.4, 2), (5, 6)])
+@pytest.mark.parametrize(("per_s", "samples"), [(0.4, 3), (5, 6)])
 def test_off_screen_topic_rests_only_with_little_traffic_and_its_records_all_count(
     monkeypatch: pytest.MonkeyPatch, per_s: float, samples: int
 ) -> None:
@@ -216,7 +216,7 @@ def test_rest_continues_while_topics_replace_each_other_on_the_screen(
     async def scenario() -> None:
         for name in NAMES[1:4]:
             console.cluster.poll.set_visible_topics([VISIBLE, name])
-            assert await console.polls(HIDDEN) == (2, 2)
+            assert await console.polls(HIDDEN) == (3, 3)
             assert console.requested[ApiKey.METADATA, VISIBLE] == 6
         console.brokers.requests.clear()
         console.requested.clear()
@@ -229,9 +229,8 @@ def test_rest_continues_while_topics_replace_each_other_on_the_screen(
     console.run(scenario)
 
 
-@pytest.mark.extended(unless=["1"])
 @pytest.mark.parametrize("phase", range(rest.REST_PERIOD_S))
-def test_surge_on_a_quiet_topic_shows_in_full_at_most_two_seconds_later(phase: int) -> None:
+def test_surge_on_a_quiet_topic_shows_in_full_at_most_a_second_later(phase: int) -> None:
     def delay_s(*, rests: bool) -> float:
         with pytest.MonkeyPatch.context() as monkeypatch:
             console = Console(monkeypatch, rests=rests)
@@ -246,7 +245,7 @@ def test_surge_on_a_quiet_topic_shows_in_full_at_most_two_seconds_later(phase: i
 
             return console.run(scenario)
 
-    assert delay_s(rests=True) <= delay_s(rests=False) + 2.05
+    assert delay_s(rests=True) <= delay_s(rests=False) + 1.05
 
 
 def test_larger_cluster_rests_too(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -257,8 +256,8 @@ def test_larger_cluster_rests_too(monkeypatch: pytest.MonkeyPatch) -> None:
     async def scenario() -> None:
         await console.polls(HIDDEN)
         samples = Counter(console.requested[ApiKey.LIST_OFFSETS, name] for name in NAMES)
-        assert samples.keys() == {2, 6}
-        assert samples[2] >= 8  # Twenty topics keep their partitions' history, and each leader keeps one.
+        assert samples.keys() == {3, 6}
+        assert samples[3] >= 8  # Twenty topics keep their partitions' history, and each leader keeps one.
 
     console.run(scenario)
 
