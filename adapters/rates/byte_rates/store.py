@@ -82,6 +82,8 @@ class ByteRates:
         self._sleep = SleepDetector()
         self._is_changed = False
         self._updated_at = NEVER
+        self._summed: list[tuple[TopicRateTracker, object]] = []
+        """The topics in the current rates, each with the leaders that its bytes were attributed to."""
         self._estimated: frozenset[_Key] = frozenset()
         self.series = self._snapshot()
 
@@ -181,6 +183,7 @@ class ByteRates:
         self._open_frames(clock)
         if self._open:
             self._open[-1].counted = counted
+        self._is_changed |= any(track.groups is not groups for track, groups in self._summed)
         if not self._open or not (self._is_changed or clock - self._updated_at >= FRAME_S):
             return
         self._is_changed = False
@@ -252,8 +255,10 @@ class ByteRates:
         """Sum the last interval of each partition. One that is unknown matters only while its topic has traffic."""
         sums = _Sums()
         estimates = _Sums()
+        self._summed = []
         for number, track in enumerate(tracks.values(), 1):
             if track.shown.value or track.moved_at > overdue:
+                self._summed.append((track, track.groups))
                 log = self._log(track)
                 for leader, indexes in track.groups:
                     for per_s, is_estimated in log.current(indexes, overdue):

@@ -105,6 +105,15 @@ def test_new_leader_is_neither_a_surge_nor_a_stop(leader: int, moved_at: int) ->
     assert (logs.history(1)[-1], logs.history(leader)[-1]) == (0, 1_000)
 
 
+def test_bytes_move_to_the_new_leader_at_once() -> None:
+    logs = Logs(t=(1, 2))
+    logs.run(112, t=(10, 100))
+    logs.tracks["t"].update_metadata(topic("t", (1, 1)))
+    for _ in range(8):
+        view = logs.run(1, t=(10, 100))
+        assert view.bytes_per_s(1).per_s == view.bytes_per_s("t").per_s == pytest.approx(2_000)
+
+
 def test_bytes_are_unknown_without_log_sizes() -> None:
     logs = Logs(t=(1,))
     logs.silent = {1, 2, 3}
