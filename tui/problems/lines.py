@@ -9,7 +9,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
-from ktui.tui.problems.commands import voter_steps
+from ktui.tui.problems.commands import next_command, voter_steps
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
@@ -84,7 +84,9 @@ def next_step_runs(problem: Problem, key: HintLookup) -> Line:
         return (TextRun(step.words),)
     key_label = key(step.command)
     if key_label is None:
-        return (TextRun(key("open") or "", Tone.KEY), TextRun(" inspect"))
+        if (open_label := key("open")) is None:  # The reader has no console, as in a chat.
+            return (TextRun(safe(next_command(problem) or step.words)),)
+        return (TextRun(open_label, Tone.KEY), TextRun(" inspect"))
     # `A restart` would be misread as a noun phrase.
     if key_label and problem.next is SuggestedAction.RESTART:
         return (TextRun("press "), TextRun(key_label, Tone.KEY), TextRun(" to restart"))

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.groups.model import LagStatus
 from ktui.tui.exports.table_file import tab_separated
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun
 from tests.tui.builders import kraft, small, topic, without_broker_2
+from tests.tui.group_builders import detail, part, view
 from tests.tui.harness import console
 from tests.tui.rate_builders import rates
 
@@ -38,6 +40,24 @@ async def test_problem_is_the_same_text_on_both_screens_at_any_size() -> None:
     assert "at min ISR" in text
     assert "Next: " in text
     assert not any(part in text for part in ("…", "─", "   ", "press "))
+
+
+@pytest.mark.slow
+async def test_problem_has_the_whole_names_of_the_affected_topics() -> None:
+    name = "prod.logistics.fleet." + "very-long-" * 6 + "v2"
+    async with console(without_broker_2(kraft([topic(name)])), first_screen="problems") as ui:
+        await ui.press("y")
+        assert f"producers to {name} " in ui.app.clipboard
+
+
+@pytest.mark.slow
+async def test_problem_has_a_shell_command_instead_of_a_key() -> None:
+    late = detail("billing", part(0, 0, 50, status=LagStatus.WARNING, behind_s=900.0))
+    async with console(small(), first_screen="problems") as ui:
+        ui.feed.publish(groups=view(details={"billing": late}))
+        await ui.until(lambda: "billing is falling behind" in ui.text)
+        await ui.press("y")
+        assert ui.app.clipboard.endswith("Next: ktui group why billing")
 
 
 @pytest.mark.slow

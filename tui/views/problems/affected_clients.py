@@ -24,7 +24,7 @@ from ktui.widgets.text.fitting import cut_start
 LABEL: Final = "Affects  "
 MAX_NAMES: Final = 4
 MAX_NAME_WIDTH: Final = 40
-"""The maximum width of one name, in cells."""
+"""The maximum width of one name on a screen, in cells."""
 MAX_PARTITIONS: Final = 3
 MAX_TOPICS_CHECKED: Final = 100
 """The maximum number of topics whose consumers are looked up."""
@@ -48,7 +48,12 @@ class KnownClients:
 
 
 def affected_client_lines(
-    problem: Problem, damage: PartitionImpact, users: KnownClients, *, is_hung: bool = False
+    problem: Problem,
+    damage: PartitionImpact,
+    users: KnownClients,
+    *,
+    is_hung: bool = False,
+    name_width: int = MAX_NAME_WIDTH,
 ) -> Iterator[Line]:
     """Yield lines that say which clients a problem affects, or would affect after one more failure.
 
@@ -60,16 +65,15 @@ def affected_client_lines(
     if subject.group is not None:
         yield from _problem_partition_lines(users.groups.details.get(subject.group))
     elif subject.connector is not None:
-        yield from _connector_impact_lines(problem, users)
+        yield from _connector_impact_lines(problem, users, name_width)
     elif subject.waiting_groups:
         more = (problem.impact.groups_waiting or 0) - len(subject.waiting_groups)
         names = [
-            short_name(name, subject.waiting_groups, MAX_NAME_WIDTH, cut_start)
-            for name in subject.waiting_groups
+            short_name(name, subject.waiting_groups, name_width, cut_start) for name in subject.waiting_groups
         ]
         yield _affects_line(join_with_conjunction([*names, f"{more:,} more"] if more > 0 else names, "and"))
     else:
-        affected = [_describe_clients(problem, stopped, users.readers)] if stopped else []
+        affected = [_describe_clients(problem, stopped, users.readers, name_width)] if stopped else []
         if is_hung:
             affected.append(
                 f"clients still waiting for broker {subject.broker}, until their requests time out"
@@ -77,7 +81,7 @@ def affected_client_lines(
         if affected:
             yield _affects_line(", and ".join(affected))
         elif at_risk:
-            clients = _describe_clients(problem, at_risk, users.readers)
+            clients = _describe_clients(problem, at_risk, users.readers, name_width)
             yield (TextRun("At risk  ", Tone.TITLE), TextRun(f"one more failure would block {clients}"))
 
 
@@ -106,19 +110,25 @@ def _topics_at_levels(impact: PartitionImpact, levels: Sequence[ImpactLevel]) ->
     )
 
 
-def _describe_clients(problem: Problem, topics: Sequence[str], readers: ConsumerIndex) -> str:
+def _describe_clients(
+    problem: Problem, topics: Sequence[str], readers: ConsumerIndex, name_width: int
+) -> str:
     """Describe the clients of the topics, as in `offset commits, and producers to orders (consumed by billing)`."""
     internal_uses = [_INTERNAL_TOPIC_USES[name] for name in topics if name in _INTERNAL_TOPIC_USES]
     others = [name for name in topics if name not in _INTERNAL_TOPIC_USES]
     if not others:
         return join_with_conjunction(internal_uses, "and")
     # The heading already names the problem's own topic.
-    producers = f"producers to {_join_names(others)}" if problem.subject.topic is None else "its producers"
+    producers = (
+        f"producers to {_join_names(others, name_width)}"
+        if problem.subject.topic is None
+        else "its producers"
+    )
     prefix = ", ".join([*internal_uses, "and "]) if internal_uses else ""
-    return f"{prefix}{producers} ({_describe_consumers(others, readers)})"
+    return f"{prefix}{producers} ({_describe_consumers(others, readers, name_width)})"
 
 
-def _describe_consumers(topics: Sequence[str], readers: ConsumerIndex) -> str:
+def _describe_consumers(topics: Sequence[str], readers: ConsumerIndex, name_width: int) -> str:
     """Name the groups that consume the topics, or say that there are none or that they are unknown."""
     names = list(
         dict.fromkeys(
@@ -126,15 +136,15 @@ def _describe_consumers(topics: Sequence[str], readers: ConsumerIndex) -> str:
         )
     )
     if names:
-        return f"consumed by {_join_names(sorted(names))}"
+        return f"consumed by {_join_names(sorted(names), name_width)}"
     is_known = readers.is_complete and len(topics) <= MAX_TOPICS_CHECKED
     return "no consumer groups" if is_known else "consumer groups unknown"
 
 
-def _join_names(names: Sequence[str]) -> str:
+def _join_names(names: Sequence[str], name_width: int) -> str:
     """Join the first few names and count the rest, as in `billing, reports and 3 more`."""
     limit = MAX_NAMES if len(names) > MAX_NAMES + 1 else len(names)
-    shown = [short_name(name, tuple(names[:limit]), MAX_NAME_WIDTH, cut_start) for name in names[:limit]]
+    shown = [short_name(name, tuple(names[:limit]), name_width, cut_start) for name in names[:limit]]
     omitted = len(names) - len(shown)
     return join_with_conjunction([*shown, f"{omitted:,} more"] if omitted else shown, "and")
 
@@ -164,16 +174,15 @@ def _partition_progress_phrases(part: GroupPartition) -> Iterator[str]:
         yield f"assigned to {safe(part.member.client_id)} at {safe(part.member.host.removeprefix('/'))}"
 
 
-def _connector_impact_lines(problem: Problem, clients: KnownClients) -> Iterator[Line]:
+def _connector_impact_lines(problem: Problem, clients: KnownClients, name_width: int) -> Iterator[Line]:
     """Yield a line that says which topics a failed connector no longer fully delivers or produces."""
     connector = clients.connectors.by_name.get(problem.subject.connector or "")
     if connector is None or not connector.topics:
         return
     amount = "only some records" if problem.impact.tasks_running else "no records"
-    topics = _join_names(connector.topics)
+    topics = _join_names(connector.topics, name_width)
     if connector.kind == SINK:
         yield _affects_line(f"{safe(connector.class_name)} is delivering {amount} from {topics}")
     else:
-        yield _affects_line(
-            f"{topics} ({_describe_consumers(connector.topics, clients.readers)}): the connector is producing {amount}"
-        )
+        consumers = _describe_consumers(connector.topics, clients.readers, name_width)
+        yield _affects_line(f"{topics} ({consumers}): the connector is producing {amount}")

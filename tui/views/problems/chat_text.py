@@ -40,6 +40,7 @@ def chat_text(problem: Problem, state: ConsoleState) -> str:
         key=lambda _: None,  # The reader has no console to press a key in.
         width=_WIDTH,
         times=state.times,
+        name_width=_WIDTH,
     )
     lines = (_PADDING.sub("  ", plain(line).strip()) for line in details)
     return "\n".join((*_heading(problem, state), *filter(None, lines)))

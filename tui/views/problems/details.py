@@ -20,7 +20,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers.rows import address_and_rack
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.problems.affected_clients import KnownClients, affected_client_lines
+from ktui.tui.views.problems.affected_clients import MAX_NAME_WIDTH, KnownClients, affected_client_lines
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line
 
@@ -53,6 +53,7 @@ def detail_lines(
     key: HintLookup,
     width: int,
     times: TimeFormatter,
+    name_width: int = MAX_NAME_WIDTH,
 ) -> Iterator[Line]:
     """Yield lines with a problem's impact, the affected clients, the problems that it causes, and the next step.
 
@@ -67,7 +68,8 @@ def detail_lines(
                 (TextRun(safe(problem.reason), Tone.MUTED if problem.start_first is None else Tone.WARN),)
             )
     is_hung = problem.subject.broker is not None and problem.subject.broker in hung_brokers(snapshot.faults)
-    for line in (*impact, *affected_client_lines(problem, damage, users, is_hung=is_hung)):
+    clients = affected_client_lines(problem, damage, users, is_hung=is_hung, name_width=name_width)
+    for line in (*impact, *clients):
         yield from _wrap_and_indent(line, text_width)
     if caused := [other for other in problems.problems if other.explained_by == problem.key]:
         yield ()
