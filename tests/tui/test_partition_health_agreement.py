@@ -22,9 +22,10 @@ from ktui.tui.cells.partition_cells import isr_cell
 from ktui.tui.cli.cluster.status_json import status_document, unhealthy_partitions
 from ktui.tui.cli.cluster.status_problems import problem_list_lines
 from ktui.tui.cli.reports.printer import column_lines
+from ktui.tui.cli.topics.columns import list_columns
 from ktui.tui.cli.topics.json import describe_document, topic_document
 from ktui.tui.cli.topics.reading import TopicListOptions
-from ktui.tui.cli.topics.text import describe_lines, list_columns
+from ktui.tui.cli.topics.text import describe_lines
 from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
 from tests.tui.builders import NOW, broker, kraft, partition, topic

@@ -1,4 +1,4 @@
-"""The `--csv` option of the list commands, which prints fields of their JSON output as a table."""
+"""The `--csv` option of the list commands, which prints the exact values of their columns."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ def require_one_format(given: Mapping[str, Any]) -> None:
         raise click.UsageError("Specify either --json or --csv, not both.")
 
 
-def print_csv(columns: Sequence[str], documents: Iterable[Mapping[str, Any]]) -> None:
-    """Print a header and one row per JSON object. A column such as `tasks.failed` selects a nested field.
+def print_csv(header: Sequence[str], rows: Iterable[Iterable[object]]) -> None:
+    """Print a header and rows of exact values.
 
     Control characters are escaped only on a terminal, so that files and pipes get the exact values.
     """
@@ -37,11 +37,5 @@ def print_csv(columns: Sequence[str], documents: Iterable[Mapping[str, Any]]) ->
     from ktui.tui.exports.csv_table import csv_lines
     from ktui.tui.text.sanitise import safe
 
-    lines = csv_lines(columns, ([_field(document, column) for column in columns] for document in documents))
+    lines = csv_lines(header, rows)
     print_lines(map(safe, lines) if sys.stdout.isatty() else lines)
-
-
-def _field(document: Mapping[str, Any], column: str) -> object:
-    """Return the value of a top-level or nested field."""
-    name, _, nested = column.partition(".")
-    return _field(document[name], nested) if nested else document[name]

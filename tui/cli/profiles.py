@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -11,11 +11,6 @@ from ktui.tui.cli.help_pages import CommandGroup
 
 if TYPE_CHECKING:
     from ktui.tui.profiles.profile import Profile
-
-_CSV_COLUMNS: Final = (
-    "name", "environment", "changes", "bootstrap_servers", "bootstrap_controllers", "zookeeper", "cluster_id",
-    "tunnel", "default",
-)  # fmt: skip
 
 
 @click.group(cls=CommandGroup)
@@ -33,7 +28,7 @@ def list_profiles(*, as_json: bool, as_csv: bool) -> None:
     profile, use -p NAME or set KTUI_PROFILE.
     """
     from ktui.tui.cli.reports.printer import print_report
-    from ktui.tui.cli.reports.report import ROWS, Column, Report
+    from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
     from ktui.tui.profiles.config import read_config
     from ktui.tui.text.sanitise import safe
 
@@ -44,12 +39,12 @@ def list_profiles(*, as_json: bool, as_csv: bool) -> None:
         gaps=(),
         document=dict,
         envelope=lambda: {"file": config.file, "profiles": ROWS},
-        csv_columns=_CSV_COLUMNS,
         columns=(
             Column("NAME", "name", lambda row: safe(row["name"])),
             Column("ENVIRONMENT", "environment", lambda row: safe(row["environment"] or "-")),
             Column("CHANGES", "changes", lambda row: row["changes"]),
             Column("ADDRESS", "bootstrap_servers", lambda row: safe(_address(row))),
+            *csv_only("bootstrap_controllers", "zookeeper", "cluster_id", "tunnel", "default"),
         ),
         if_empty=f"No profiles found in {config.file}. To save one, run ktui and connect to a cluster.",
     )

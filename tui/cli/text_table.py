@@ -9,8 +9,7 @@ from ktui.tui.cli.fitting.layout import GAP, Column
 from ktui.tui.cli.fitting.prose import printed_width
 from ktui.tui.cli.fitting.table import fitted_lines, fitted_row
 from ktui.tui.cli.fitting.width import output_width
-from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import ColumnSpec, Tone, plain
+from ktui.widgets.text.cells import Tone
 
 
 def table_lines(
@@ -62,11 +61,6 @@ def _aligned_lines(
         if last and tone is not Tone.NORMAL and text.endswith(last):
             text = text[: -len(last)] + colourise(last, tone, is_coloured=is_coloured)
         yield text
-
-
-def screen_table_lines(columns: Sequence[ColumnSpec], rows: Sequence[Row]) -> Iterator[str]:
-    """Format the columns and rows of a console screen as a plain text table."""
-    return table_lines([column.title for column in columns], [tuple(map(plain, row.cells)) for row in rows])
 
 
 def row_line(cells: Sequence[str], widths: Sequence[int]) -> str:

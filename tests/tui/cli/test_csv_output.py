@@ -35,10 +35,10 @@ def test_csv_escapes_control_characters_only_on_a_terminal(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, is_terminal: bool, name: str
 ) -> None:
     monkeypatch.setattr(sys.stdout, "isatty", lambda: is_terminal)
-    print_csv(("name", "tasks.failed"), [{"name": "a\x1b", "tasks": {"failed": 2}, "other": 1}])
+    print_csv(("name", "tasks.failed"), [("a\x1b", 2)])
     assert capsys.readouterr().out == f"name,tasks.failed\n{name},2\n"
 
 
 def test_csv_escapes_a_formula_but_not_a_negative_number(capsys: pytest.CaptureFixture[str]) -> None:
-    print_csv(("value",), ({"value": value} for value in ("-1", "-1+2", "007", None)))
+    print_csv(("value",), ([value] for value in ("-1", "-1+2", "007", None)))
     assert capsys.readouterr().out.split() == ["value", "-1", "'-1+2", "007", '""']

@@ -18,8 +18,8 @@ from ktui.adapters.records.search.topics import match_topics
 from ktui.tui.cli import text_table
 from ktui.tui.cli.reports.printer import column_lines
 from ktui.tui.cli.selection import expand_patterns
+from ktui.tui.cli.topics.columns import list_columns
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
-from ktui.tui.cli.topics.text import list_columns
 from tests.tui.cli.topics.topic_stage import FULL, SNAPSHOT, Stage, rows, stage
 
 __all__ = ["stage"]

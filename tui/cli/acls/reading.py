@@ -2,27 +2,37 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any, Final
 
 from ktui.adapters.acls.evaluate import AccessVerdict, evaluate_all_operations
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.indirect_grants import indirect_grants
-from ktui.adapters.acls.model import AclEntry, ResourceKind
+from ktui.adapters.acls.model import AclEntry, ResourceKind, quote_if_padded
 from ktui.adapters.acls.queries import fetch_acls
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_text
-from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Report
-from ktui.tui.cli.text_table import screen_table_lines, table_lines
+from ktui.tui.cli.reports.printer import column_lines, print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
+from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.access import access_label
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.acls import rows as acl_rows
+from ktui.widgets.text.cells import plain
 
 Resource = tuple[ResourceKind, str]
-_CSV_COLUMNS: Final = ("principal", "permission", "operation", "kind", "name", "pattern", "host")
+_COLUMNS: Final[Sequence[Column[AclEntry]]] = (
+    Column("PRINCIPAL", "principal", lambda entry: safe(quote_if_padded(entry.principal))),
+    Column("TYPE", "permission", lambda entry: safe(entry.permission)),
+    Column("OPERATION", "operation", lambda entry: safe(entry.operation)),
+    Column("RESOURCE", "kind", lambda entry: safe(entry.kind)),
+    Column("NAME", "name", lambda entry: plain(acl_rows.name_cell(entry))),
+    *csv_only("pattern"),
+    Column("HOST", "host", acl_rows.host_text),
+)
 
 
 async def list_acls(
@@ -44,14 +54,13 @@ async def list_acls(
         for entry in entries
         if (principal is None or entry.concerns(principal)) and (resource is None or entry.covers(*resource))
     ]
-    table = acl_rows.AclRows(matching, _match_all, "principal", is_reversed=False)
     report = Report(
         rows=matching,
         gaps=(),
         document=acl_document,
         envelope=lambda: {"acls": ROWS},
-        csv_columns=_CSV_COLUMNS,
-        text=lambda: screen_table_lines(acl_rows.ACL_COLUMNS, [*map(table.row, range(table.count))]),
+        columns=_COLUMNS,
+        text=lambda: column_lines(_COLUMNS, matching, is_coloured=False),
     )
     return print_report(report, as_json=as_json, as_csv=as_csv)
 
@@ -113,7 +122,3 @@ def verdict_document(operation: str, verdict: AccessVerdict) -> dict[str, Any]:
         "decided_by": [acl_document(entry) for entry in verdict.decided_by],
         "elsewhere": [acl_document(entry) for entry in verdict.elsewhere],
     }
-
-
-def _match_all(_: str) -> bool:
-    return True

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Final
 
 from ktui.adapters.client.connections.blocking.policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -19,7 +18,7 @@ from ktui.tui.cli.cluster.status_json import Json, fault_documents, status_docum
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.topics.snapshot import frozen_notes, print_caveats
 from ktui.tui.text.formats import UNKNOWN, number, percent, size, size_with_unit
@@ -28,11 +27,6 @@ from ktui.tui.text.node_states import broker_label
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import broker_address, is_controller, total_disk_space
 from ktui.widgets.text.cells import TextRun, Tone
-
-_CSV_COLUMNS: Final = (
-    "id", "host", "port", "rack", "state", "health", "displayed_state", "controller", "cordoned", "version",
-    "leaders", "replicas", "in_sync", "size_bytes", "disk_total_bytes", "disk_free_bytes",
-)  # fmt: skip
 
 
 async def list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> int:
@@ -44,7 +38,6 @@ async def list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool)
         gaps=(),  # One response lists all brokers. Any other failure leaves a cell unknown.
         document=dict,
         envelope=lambda: document | {"brokers": ROWS},
-        csv_columns=_CSV_COLUMNS,
         columns=_list_columns(snapshot, problems),
         faults=snapshot.faults,
         notes=frozen_notes(snapshot),
@@ -144,13 +137,18 @@ def _list_columns(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> lis
     return [
         Column("ID", "id", lambda row: str(row["id"]), is_right=True),
         Column("ADDRESS", "host", lambda row: broker_address(brokers[row["id"]])),
+        *csv_only("port"),
+        Column("RACK", "rack", lambda row: safe(row["rack"] or "-"), place=Place.LAST),
+        *csv_only("state", "health"),
         Column(
             "STATE",
             "displayed_state",
             lambda row: _state(snapshot, problems, brokers[row["id"]], row),
             is_essential=True,
         ),
+        *csv_only("controller", "cordoned", "version"),
         Column("LEADERS", "leaders", lambda row: number(row["leaders"]), is_right=True),
+        *csv_only("replicas"),
         Column(
             "IN SYNC",
             "in_sync",
@@ -158,13 +156,13 @@ def _list_columns(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> lis
             is_right=True,
         ),
         Column("SIZE", "size_bytes", lambda row: size(row["size_bytes"]), is_right=True),
+        *csv_only("disk_total_bytes"),
         Column(
             "DISK",
             "disk_free_bytes",
             lambda row: _used_percent(row["disk_total_bytes"], row["disk_free_bytes"]),
             is_right=True,
         ),
-        Column("RACK", "rack", lambda row: safe(row["rack"] or "-")),
     ]
 
 

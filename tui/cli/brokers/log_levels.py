@@ -20,7 +20,7 @@ from ktui.tui.cli.changes.run_change import execute_change
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.printing import print_change_result
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Place, Report
 from ktui.tui.text.sanitise import safe
 
 
@@ -62,10 +62,9 @@ async def list_levels(
         gaps=(),
         document=dict,
         envelope=lambda: {"broker": broker, "loggers": ROWS},
-        csv_columns=("name", "level"),
         columns=(
+            Column("LOGGER", "name", lambda row: safe(row["name"]), place=Place.LAST),
             Column("LEVEL", "level", lambda row: safe(row["level"])),
-            Column("LOGGER", "name", lambda row: safe(row["name"])),
         ),
     )
     return print_report(report, as_json=as_json, as_csv=as_csv)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.partition_states import State, partition_state
@@ -11,7 +12,7 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition
 from ktui.tui.cli.reports.printer import column_lines
-from ktui.tui.cli.reports.report import Column
+from ktui.tui.cli.reports.report import Column, Place, csv_only
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.partition_states import STATE_TEXTS
 from ktui.tui.text.sanitise import safe
@@ -19,19 +20,38 @@ from ktui.tui.text.sanitise import safe
 PartitionRow = tuple[Topic, Partition, State]
 _STATE_RANKS: Final = {state: rank for rank, state in enumerate(State)}
 
-PARTITION_COLUMNS: Final[Sequence[Column[PartitionRow]]] = (
-    Column("TOPIC", "topic", lambda row: safe(row[0].name)),
-    Column("PARTITION", "partition", lambda row: str(row[1].index), is_right=True),
-    Column("LEADER", "leader", lambda row: format_leader(row[1]), is_right=True),
-    Column("REPLICAS", "replicas", lambda row: format_broker_ids(row[1].replicas)),
-    Column("ISR", "isr", lambda row: format_broker_ids(row[1].isr), is_essential=True),
-    Column("MIN ISR", "min_isr", lambda row: number(row[0].settings.min_isr), is_right=True),
-    Column("STATE", "state", lambda row: STATE_TEXTS[row[2]], sort_key=lambda row: state_rank(row[2])),
+TOPIC: Final = Column[PartitionRow]("TOPIC", "topic", lambda row: safe(row[0].name))
+PARTITION: Final = Column[PartitionRow](
+    "PARTITION", "partition", lambda row: str(row[1].index), is_right=True
 )
+LEADER: Final = Column[PartitionRow]("LEADER", "leader", lambda row: format_leader(row[1]), is_right=True)
+REPLICAS: Final = Column[PartitionRow]("REPLICAS", "replicas", lambda row: format_broker_ids(row[1].replicas))
+ISR: Final = Column[PartitionRow]("ISR", "isr", lambda row: format_broker_ids(row[1].isr), is_essential=True)
+MIN_ISR: Final = Column[PartitionRow](
+    "MIN ISR", "min_isr", lambda row: number(row[0].settings.min_isr), is_right=True
+)
+STATE: Final = Column[PartitionRow](
+    "STATE",
+    "state",
+    lambda row: STATE_TEXTS[row[2]],
+    place=Place.LAST,
+    sort_key=lambda row: state_rank(row[2]),
+)
+UNHEALTHY_COLUMNS: Final = (
+    TOPIC,
+    PARTITION,
+    LEADER,
+    REPLICAS,
+    ISR,
+    MIN_ISR,
+    replace(STATE, in_csv=False),
+    *csv_only("class"),
+)
+"""The columns of a list of unhealthy partitions."""
 
 
 def partition_rows(problems: Iterable[ClassifiedPartition], stalls: Stalls | None) -> list[PartitionRow]:
-    """Return the rows of `PARTITION_COLUMNS` for these partitions."""
+    """Return the rows of `UNHEALTHY_COLUMNS` for these partitions."""
     return [(topic, row, partition_state(topic, row, stalls)) for topic, row, _ in problems]
 
 
@@ -39,7 +59,7 @@ def partition_table(
     problems: Sequence[ClassifiedPartition], stalls: Stalls | None = None, *, is_coloured: bool
 ) -> Iterator[str]:
     """Return the lines of a table with one row per partition."""
-    return column_lines(PARTITION_COLUMNS, partition_rows(problems, stalls), is_coloured=is_coloured)
+    return column_lines(UNHEALTHY_COLUMNS, partition_rows(problems, stalls), is_coloured=is_coloured)
 
 
 def state_rank(state: State) -> int:

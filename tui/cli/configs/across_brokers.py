@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
-from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
@@ -19,12 +18,11 @@ from ktui.adapters.topic_diff.config_spread import differing_broker_configs
 from ktui.tui.cli.configs.reading import config_document, unknown_config_error
 from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Json, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Json, Report, csv_only
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 
 _Configs = Mapping[str, ConfigValue]
-_CSV_COLUMNS: Final = ("broker", "name", "value", "source", "sensitive", "read_only")
 
 
 async def compare_brokers(
@@ -63,12 +61,13 @@ async def compare_brokers(
         ],
         document=lambda name: {"name": name, "brokers": _broker_documents(known, name)},
         envelope=lambda: {"brokers": list(known), "configs": ROWS},
-        csv_columns=_CSV_COLUMNS,
         csv_rows=partial(_broker_documents, known),
         columns=[
+            *csv_only("broker"),
             Column("NAME", "name", safe),
+            *csv_only("value", "source", "sensitive", "read_only"),
             *(
-                Column(str(one), "brokers", partial(_cell, known.get(one)), is_essential=True)
+                Column(str(one), "brokers", partial(_cell, known.get(one)), in_csv=False, is_essential=True)
                 for one in brokers
             ),
         ],

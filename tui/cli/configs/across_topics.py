@@ -16,11 +16,10 @@ from ktui.adapters.polling.scope import ALL_TOPICS
 from ktui.adapters.topic_diff.config_spread import TopicsWithValue, group_topics
 from ktui.tui.cli.configs.reading import config_document, unknown_config_error, value_text
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Json, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Json, Report, csv_only
 from ktui.tui.cli.selection import report_unmatched, select_topics
 from ktui.tui.text.sanitise import safe
 
-_CSV_COLUMNS: Final = ("topic", "name", "value", "source", "sensitive", "read_only")
 _MAX_NAMED: Final = 3
 """The most topics that are named for an inherited value or a failure. Every topic with an override is named."""
 
@@ -30,13 +29,17 @@ def _names_text(group: TopicsWithValue) -> str:
     return safe(", ".join(group.topics) if is_override else first_few(group.topics, _MAX_NAMED))
 
 
-_COLUMNS: Final[Sequence[Column[TopicsWithValue]]] = (
-    Column("NAME", "name", lambda group: safe(group.config.name)),
-    Column("VALUE", "value", lambda group: value_text(group.config), is_essential=True),
-    Column("SOURCE", "source", lambda group: group.config.source.value),
-    Column("COUNT", "topics", lambda group: str(len(group.topics)), is_right=True),
-    Column("TOPICS", "topics", _names_text),
-)
+def _columns(*, has_one_key: bool) -> list[Column[TopicsWithValue]]:
+    """Return the columns. The table has a row per value, and CSV a row per topic."""
+    return [
+        *csv_only("topic"),
+        Column("NAME", "name", lambda group: safe(group.config.name), in_table=not has_one_key),
+        Column("VALUE", "value", lambda group: value_text(group.config), is_essential=True),
+        Column("SOURCE", "source", lambda group: group.config.source.value),
+        *csv_only("sensitive", "read_only"),
+        Column("COUNT", "topics", lambda group: str(len(group.topics)), in_csv=False, is_right=True),
+        Column("TOPICS", "topics", _names_text, in_csv=False),
+    ]
 
 
 async def show_configs_of_topics(
@@ -70,9 +73,8 @@ async def show_configs_of_topics(
         gaps=[*_gaps([name for name in names if name not in known], found)],
         document=_document,
         envelope=lambda: {"configs": ROWS},
-        csv_columns=_CSV_COLUMNS,
         csv_rows=lambda group: ({"topic": name, **config_document(group.config)} for name in group.topics),
-        columns=_COLUMNS[1:] if len(keys) == 1 else _COLUMNS,
+        columns=_columns(has_one_key=len(keys) == 1),
         if_empty=f"No overrides are set on {counted(len(known), 'topic')}. Use --all to show all effective values.",
     )
     if not known:

@@ -18,7 +18,7 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
 from ktui.tui.text.sanitise import safe
 
 
@@ -30,11 +30,11 @@ _COLUMNS: Final[Sequence[Column[ConfigValue]]] = (
     Column("NAME", "name", lambda config: safe(config.name)),
     Column("VALUE", "value", value_text, is_essential=True),
     Column("SOURCE", "source", lambda config: config.source.value),
+    *csv_only("sensitive", "read_only"),
 )
 _DOCUMENTATION: Final[Column[ConfigValue]] = Column(
     "DOCUMENTATION", "documentation", lambda config: safe(" ".join((config.documentation or "").split()))
 )
-_CSV_COLUMNS: Final = ("name", "value", "source", "sensitive", "read_only")
 
 
 async def show_configs(
@@ -71,7 +71,6 @@ async def show_configs(
         gaps=(),
         document=partial(config_document, is_documented=is_documented),
         envelope=lambda: {"configs": ROWS},
-        csv_columns=(*_CSV_COLUMNS, *(("documentation",) if is_documented else ())),
         columns=(*_COLUMNS, *((_DOCUMENTATION,) if is_documented else ())),
         text=None if selected else lambda: [fit_text(safe(no_overrides))],
     )

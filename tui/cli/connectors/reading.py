@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ReadFailure
@@ -25,7 +25,7 @@ from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.options import has_address
 from ktui.tui.cli.printing import print_json, print_lines, print_text
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import lines as connector_lines
@@ -33,10 +33,6 @@ from ktui.tui.views.connectors.order import connector_severity_key
 from ktui.widgets.text.cells import plain
 
 Lags = Mapping[str, GroupDetail]
-_CSV_COLUMNS: Final = (
-    "name", "connect", "type", "state", "worker", "tasks.running", "tasks.failed", "tasks.total", "topics", "lag",
-    "behind_s", "since",
-)  # fmt: skip
 
 
 async def list_connectors(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:
@@ -57,9 +53,7 @@ async def list_connectors(target: ConnectionConfig, *, as_json: bool, as_csv: bo
         gaps=faults,
         document=lambda connector: connector_summary(connector, lags),
         envelope=lambda: {"connectors": ROWS, "faults": fault_documents(faults)},
-        csv_columns=_CSV_COLUMNS,
-        csv_rows=lambda connector: [connector_summary(connector, lags) | {"worker": connector.worker}],
-        columns=[*_columns(connectors, lags, names_connect=len(workers) > 1)],
+        columns=_columns(connectors, lags, names_connect=len(workers) > 1),
         notes=() if connectors else [f"No connectors found at {urls}."],
     )
     return print_report(report, as_json=as_json, as_csv=as_csv)
@@ -156,25 +150,27 @@ def connector_description(connector: Connector, lags: Lags) -> dict[str, Any]:
     }
 
 
-def _columns(
-    connectors: Sequence[Connector], lags: Lags, *, names_connect: bool
-) -> Iterator[Column[Connector]]:
-    """Yield the columns that have any data. `names_connect` adds a column for the Connect cluster."""
-    yield Column("CONNECTOR", "name", lambda row: safe(row.name))
-    if names_connect:
-        yield Column("CONNECT", "connect", lambda row: safe(row.connect))
-    yield Column("TYPE", "type", lambda row: safe(row.kind))
-    yield Column("TASKS", "tasks.running", lambda row: connector_lines.tasks_cell(row).text)
-    yield Column("WORKER", "worker", lambda row: safe(row.worker))
-    yield Column("TOPICS", "topics", connector_lines.topics_text)
-    if lags:
-        yield Column("LAG", "lag", lambda row: lag_texts(lags.get(row.group or ""))[0], is_right=True)
-        yield Column(
-            "TIME LAG", "behind_s", lambda row: lag_texts(lags.get(row.group or ""))[1], is_right=True
-        )
-    if any(connector.worst_since is not None for connector in connectors):
-        yield Column("SINCE", "since", lambda row: iso_timestamp(row.worst_since) or UNKNOWN)
-    yield Column("STATE", "state", connector_lines.state_cell)
+def _columns(connectors: Sequence[Connector], lags: Lags, *, names_connect: bool) -> list[Column[Connector]]:
+    """Return the columns. The table omits those without data, and has the Connect cluster only if `names_connect`."""
+    has_lags = bool(lags)
+    has_times = any(connector.worst_since is not None for connector in connectors)
+
+    def lag_cells(connector: Connector) -> tuple[str, str]:
+        return lag_texts(lags.get(connector.group or ""))
+
+    return [
+        Column("CONNECTOR", "name", lambda row: safe(row.name)),
+        Column("CONNECT", "connect", lambda row: safe(row.connect), in_table=names_connect),
+        Column("TYPE", "type", lambda row: safe(row.kind)),
+        Column("STATE", "state", connector_lines.state_cell, place=Place.LAST),
+        Column("TASKS", "tasks", lambda row: connector_lines.tasks_cell(row).text, in_csv=False),
+        Column("WORKER", "worker", lambda row: safe(row.worker), value=lambda row: row.worker),
+        *csv_only("tasks.running", "tasks.failed", "tasks.total"),
+        Column("TOPICS", "topics", connector_lines.topics_text),
+        Column("LAG", "lag", lambda row: lag_cells(row)[0], in_table=has_lags, is_right=True),
+        Column("TIME LAG", "behind_s", lambda row: lag_cells(row)[1], in_table=has_lags, is_right=True),
+        Column("SINCE", "since", lambda row: iso_timestamp(row.worst_since) or UNKNOWN, in_table=has_times),
+    ]
 
 
 def lag_texts(detail: GroupDetail | None) -> tuple[str, str]:

@@ -13,7 +13,7 @@ from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.cluster.status_json import iso_timestamp
 from ktui.tui.cli.guarded_clusters import with_known_profiles
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
 from ktui.tui.text.dlq import cause_text
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
@@ -26,8 +26,8 @@ _COLUMNS: Final[Sequence[Column[CauseCount]]] = (
     Column("FIRST", "first", lambda entry: _format_time(entry.first_ms) or "-"),
     Column("LAST", "last", lambda entry: _format_time(entry.last_ms) or "-"),
     Column("CAUSE", "exception", lambda entry: cause_text(entry.cause)),
+    *csv_only("message"),
 )
-_CSV_COLUMNS: Final = ("id", "count", "sent_back", "topic", "first", "last", "exception", "message")
 
 
 async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool, as_csv: bool = False) -> int:
@@ -47,7 +47,6 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool, as
         gaps=causes.faults,
         document=_cause_document,
         envelope=lambda: {"causes": ROWS, "read": read},
-        csv_columns=_CSV_COLUMNS,
         columns=_COLUMNS,
         if_empty=f"{topic} contains no records." if causes.is_complete else "",
     )

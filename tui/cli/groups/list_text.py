@@ -1,4 +1,4 @@
-"""Formats the output of `ktui group list` as text."""
+"""The columns of `ktui group list`."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
 from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
 from ktui.tui.cells.lag_cells import READING, lag_cell, time_lag_cell
-from ktui.tui.cli.reports.report import Column
+from ktui.tui.cli.reports.report import Column, Place, csv_only
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 
@@ -26,13 +26,20 @@ def list_columns(details: Mapping[str, GroupDetail] | None) -> list[Column[Group
         detail_column("MEMBERS", "members", lambda detail: resolve_placeholder(members_cell(detail).text)),
         detail_column("LAG", "lag", _lag_text),
         detail_column("TIME LAG", "behind_s", lambda detail: time_lag_cell(detail).text),
+        *csv_only("status"),
     )
     return [
         Column("GROUP", "name", lambda group: safe(quote_if_padded(group.name))),
         Column("TYPE", "type", group_type_label),
+        *csv_only("protocol"),
         Column("COORDINATOR", "coordinator", lambda group: str(group.coordinator), is_right=True),
+        Column(
+            "STATE",
+            "state",
+            lambda group: state_cell(group_state(group, known.get(group.name))),
+            place=Place.LAST,
+        ),
         *(() if details is None else lag_columns),
-        Column("STATE", "state", lambda group: state_cell(group_state(group, known.get(group.name)))),
     ]
 
 

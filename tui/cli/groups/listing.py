@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Final
 
 from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -26,9 +25,6 @@ from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.saved_names import save_names
 from ktui.tui.cli.selection import report_unmatched, unmatched_errors
 from ktui.tui.text.internal_topics import no_groups_reason
-
-_CSV_COLUMNS: Final = ("name", "type", "protocol", "coordinator", "state")
-_CSV_LAG_COLUMNS: Final = ("members", "lag", "behind_s", "status")
 
 
 async def list_groups(
@@ -63,7 +59,6 @@ async def list_groups(
         gaps=lister.gaps,
         document=lambda group: list_row_document(group, None if details is None else details.get(group.name)),
         envelope=lambda: {"groups": ROWS, "faults": fault_documents(lister.faults)},
-        csv_columns=(*_CSV_COLUMNS, *(_CSV_LAG_COLUMNS if with_lag else ())),
         columns=list_columns(details),
         if_empty="" if patterns else None,
         faults=lister.faults,

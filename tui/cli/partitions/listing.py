@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.blocking.policy import Role
@@ -18,13 +18,19 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.tui.cli.cluster.partition_table import (
-    PARTITION_COLUMNS,
+    ISR,
+    LEADER,
+    MIN_ISR,
+    PARTITION,
+    REPLICAS,
+    STATE,
+    TOPIC,
     PartitionRow,
     format_broker_ids,
 )
 from ktui.tui.cli.cluster.status_json import Json
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Report
+from ktui.tui.cli.reports.report import ROWS, Report, csv_only
 from ktui.tui.cli.reports.report import Column as ReportColumn
 from ktui.tui.cli.saved_names import save_topics
 from ktui.tui.cli.selection import report_unmatched, select_topics
@@ -33,12 +39,8 @@ from ktui.tui.cli.topics.snapshot import frozen_notes, state_gaps
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 
-_CSV_COLUMNS: Final = (
-    "topic", "partition", "leader", "leader_epoch", "replicas", "isr", "offline_replicas", "min_isr", "state",
-)  # fmt: skip
 _SIZE_FIELD: Final = "size_bytes"
 _SIZE_WIDTH: Final = len("1023Mi")
-_DROP_ORDER: Final = {"min_isr": 1, "replicas": 2, "isr": 3, "leader": 4}
 
 
 class PartitionFilter(NamedTuple):
@@ -65,7 +67,7 @@ async def list_partitions(
     if sort is not None:
         from ktui.tui.cli.reports import sorting
 
-        order = sorting.parse_sort_order(sort, _columns(lambda row: None))
+        order = sorting.parse_sort_order(sort, _columns((), lambda row: None))
         with_sizes |= order.field == _SIZE_FIELD
     async with open_cluster(
         target,
@@ -79,15 +81,13 @@ async def list_partitions(
     save_topics(target, snapshot)
     topics, errors = select_topics(snapshot, wanted.topics)
     size_of = partial(_replica_size, snapshot, wanted.brokers) if with_sizes else None
-    columns = _columns(size_of)
     report = Report(
         rows=_select_rows(snapshot, topics, wanted),
         gaps=state_gaps(snapshot) if wanted.states else (),
         document=_document if size_of is None else lambda row: _document(row) | {_SIZE_FIELD: size_of(row)},
         envelope=lambda: list_envelope(snapshot, topics=None) | {"partitions": ROWS},
-        csv_columns=(*_CSV_COLUMNS, _SIZE_FIELD) if with_sizes else _CSV_COLUMNS,
-        columns=columns,
-        widths=lambda: _widths(topics, columns),
+        columns=_columns(topics, size_of),
+        can_stream=True,
         if_empty="No partitions match." if snapshot.topics else "No topics found.",
         faults=snapshot.faults,
         notes=frozen_notes(snapshot),
@@ -98,16 +98,34 @@ async def list_partitions(
     return report_unmatched([*errors, *_missing_broker_errors(snapshot, wanted)], code)
 
 
-def _columns(size_of: Callable[[PartitionRow], int | None] | None) -> list[ReportColumn[PartitionRow]]:
-    """Return the columns of the table, with the size before the state if `size_of` is given."""
-    *columns, state = (replace(each, drop_order=_DROP_ORDER.get(each.field)) for each in PARTITION_COLUMNS)
+def _columns(
+    topics: Sequence[Topic], size_of: Callable[[PartitionRow], int | None] | None
+) -> list[ReportColumn[PartitionRow]]:
+    """Return the columns, with the size if `size_of` is given. The other numbers are narrower than their titles."""
+    replicas_width = cache(partial(_replicas_width, topics))
+    columns = [
+        replace(TOPIC, width=lambda: max(len(safe(topic.name)) for topic in topics)),
+        PARTITION,
+        replace(LEADER, drop_order=4),
+        *csv_only("leader_epoch"),
+        replace(REPLICAS, drop_order=2, width=replicas_width),
+        replace(ISR, drop_order=3, width=replicas_width),
+        *csv_only("offline_replicas"),
+        replace(MIN_ISR, drop_order=1),
+        STATE,
+    ]
     if size_of is not None:
         columns.append(
             ReportColumn(
-                "SIZE", _SIZE_FIELD, lambda row: size(size_of(row)), is_right=True, is_greatest_first=True
+                "SIZE",
+                _SIZE_FIELD,
+                lambda row: size(size_of(row)),
+                is_right=True,
+                width=lambda: _SIZE_WIDTH,
+                is_greatest_first=True,
             )
         )
-    return [*columns, state]
+    return columns
 
 
 def _replica_size(snapshot: ClusterSnapshot, brokers: Collection[int], listed: PartitionRow) -> int | None:
@@ -153,10 +171,7 @@ def _document(listed: PartitionRow) -> Json:
     }
 
 
-def _widths(topics: Sequence[Topic], columns: Sequence[ReportColumn[PartitionRow]]) -> list[int]:
-    """Return the widths of the columns without unpacking the partitions. The titles are wider than the numbers."""
+def _replicas_width(topics: Sequence[Topic]) -> int:
+    """Return the width of the longest list of replicas, without unpacking the partitions."""
     sets = {each for topic in topics for each in column(topic.table, Column.REPLICAS)}
-    replicas = max(len(format_broker_ids(lookup_replicas(each))) for each in sets)
-    known = {"TOPIC": max(len(safe(topic.name)) for topic in topics), "REPLICAS": replicas, "ISR": replicas}
-    known["SIZE"] = _SIZE_WIDTH
-    return [max(len(each.title), known.get(each.title, 0)) for each in columns]
+    return max(len(format_broker_ids(lookup_replicas(each))) for each in sets)

@@ -16,20 +16,21 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
 from ktui.tui.text.formats import ids, size_with_unit
 from ktui.tui.text.reassignment_progress import progress_text
 from ktui.tui.text.sanitise import safe
 
 _COLUMNS: Final[Sequence[Column[ReassignmentProgress]]] = (
+    *csv_only("topic"),
     Column("PARTITION", "partition", lambda move: safe(f"{move.topic}-{move.partition}")),
+    *csv_only("replicas"),
     Column("ADDING", "adding", lambda move: ids(move.adding)),
     Column("REMOVING", "removing", lambda move: ids(move.removing)),
     Column("COPIED", "copied_bytes", lambda move: size_with_unit(move.copied_bytes), is_right=True),
     Column("TOTAL", "total_bytes", lambda move: size_with_unit(move.total_bytes), is_right=True),
-    Column("DONE", "copied_bytes", lambda move: progress_text(move.share), is_right=True),
+    Column("DONE", "copied_bytes", lambda move: progress_text(move.share), in_csv=False, is_right=True),
 )
-_CSV_COLUMNS: Final = ("topic", "partition", "replicas", "adding", "removing", "copied_bytes", "total_bytes")
 
 
 async def show_reassignments(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:
@@ -47,7 +48,6 @@ async def show_reassignments(target: ConnectionConfig, *, as_json: bool, as_csv:
         gaps=(),  # The controller lists all reassignments. Sizes and throttles are shown as unknown.
         document=_reassignment_document,
         envelope=lambda: {**reassignments_document((), throttled), "reassignments": ROWS},
-        csv_columns=_CSV_COLUMNS,
         columns=_COLUMNS,
         text=None if moves else lambda: [fit_text("No reassignments are running.")],
         notes=[f"note: {safe(note)}" for note in notes],

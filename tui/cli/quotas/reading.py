@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any, Final
 
 from ktui.adapters.acls.model import Quota
@@ -9,12 +10,16 @@ from ktui.adapters.acls.queries import fetch_quotas
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
-from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Report
-from ktui.tui.cli.text_table import screen_table_lines
-from ktui.tui.views.quotas.rows import QUOTA_COLUMNS, quota_rows
+from ktui.tui.cli.reports.printer import column_lines, print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
+from ktui.tui.views.quotas.rows import entity_text, limits_text
 
 _ENTITY_TYPES: Final = ("user", "client-id", "ip")
+_COLUMNS: Final[Sequence[Column[Quota]]] = (
+    Column("ENTITY", "entity", entity_text, in_csv=False),
+    Column("LIMITS", "limits", limits_text, in_csv=False),
+    *csv_only(*_ENTITY_TYPES, "quota", "value"),
+)
 
 
 async def list_quotas(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:
@@ -27,9 +32,9 @@ async def list_quotas(target: ConnectionConfig, *, as_json: bool, as_csv: bool =
         gaps=(),
         document=quota_document,
         envelope=lambda: {"quotas": ROWS},
-        csv_columns=(*_ENTITY_TYPES, "quota", "value"),
+        columns=_COLUMNS,
         csv_rows=_csv_rows,
-        text=lambda: screen_table_lines(QUOTA_COLUMNS, quota_rows(quotas, lambda _: True)),
+        text=lambda: column_lines(_COLUMNS, quotas, is_coloured=False),
     )
     return print_report(report, as_json=as_json, as_csv=as_csv)
 

@@ -4,20 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import reduce
 from operator import itemgetter
 from typing import Any, NamedTuple
 
 import click
 
 from ktui.tui.actions.command import CommandError
-from ktui.tui.cli.reports.report import Column, Report
+from ktui.tui.cli.reports.report import Column, Report, table_columns
 from ktui.tui.lists.sort_argument import parse_sort_argument
 from ktui.widgets.text.cells import ColumnSpec
 
 
 class SortOrder(NamedTuple):
-    """A column's JSON field, and the direction."""
+    """A column's field, and the direction."""
 
     field: str
     is_descending: bool
@@ -25,6 +24,7 @@ class SortOrder(NamedTuple):
 
 def parse_sort_order[R](text: str, columns: Sequence[Column[R]], hint: str = "") -> SortOrder:
     """Parse `COLUMN`, `COLUMN:asc` or `COLUMN:desc`. Raises UsageError, which ends with `hint`."""
+    columns = table_columns(columns)
     specs = [ColumnSpec(column.field, column.title, 0) for column in columns]
     try:
         spec, is_descending = parse_sort_argument(text.replace(":", " "), specs)
@@ -39,7 +39,7 @@ def sorted_report[R](report: Report[R], order: SortOrder) -> Report[R]:
     column = next(each for each in report.columns if each.field == order.field)
 
     def value(row: R) -> Any:
-        return reduce(lambda parent, name: parent[name], order.field.split("."), report.document(row))
+        return column.exact_value(row, report.document(row))
 
     keyed = [((column.sort_key or value)(row), row) for row in report.rows]
     known = sorted(

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Iterator, Sequence
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from functools import partial
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.records.decoding.registry_client import PROTOBUF
@@ -25,14 +25,14 @@ from ktui.adapters.schemas.subjects import (
 )
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.fitting.layout import GAP
 from ktui.tui.cli.fitting.width import output_width
 from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.printing import print_json, print_lines, print_text
 from ktui.tui.cli.reports.gaps import report_gaps
-from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Report
+from ktui.tui.cli.reports.printer import print_report, streamed_widths
+from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
 from ktui.tui.cli.text_table import row_line
+from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail.json_colours import highlight_json
 from ktui.widgets.text.cells import Tone
@@ -41,7 +41,13 @@ from ktui.widgets.text.fitting import text_width
 MAX_CONCURRENT_SUBJECTS: Final = 8
 """The maximum number of subjects fetched concurrently."""
 _TONES: Final = {"+": Tone.GOOD, "-": Tone.BAD, "~": Tone.WARN}
-_CSV_COLUMNS: Final = ("subject", "type", "versions", "compatibility", "topic")
+
+
+class ListedSubject(NamedTuple):
+    """A subject's name, and its details if they were read."""
+
+    name: str
+    details: SchemaSubject | None = None
 
 
 async def list_subjects(
@@ -51,18 +57,18 @@ async def list_subjects(
     names = await call_registry(registry.names)
     gaps: list[str] = []
     if is_short:
-        documents = [*map(_name_only_document, names)]
+        rows = [*map(ListedSubject, names)]
     elif as_json or as_csv:
-        documents = [each async for each in _subject_documents(_fetch_subjects(registry, names, gaps))]
+        rows = [each async for each in _fetch_subjects(registry, names, gaps)]
     else:  # Each subject takes several requests, so its row is printed as soon as it arrives.
-        await _print_rows(names, _fetch_subjects(registry, names, gaps))
+        await _print_rows(_columns(names), _fetch_subjects(registry, names, gaps))
         return report_gaps(gaps)
     report = Report(
-        rows=documents,
+        rows=rows,
         gaps=gaps,
-        document=dict,
+        document=_listed_document,
         envelope=lambda: {"subjects": ROWS},
-        csv_columns=("subject",) if is_short else _CSV_COLUMNS,
+        columns=csv_only("subject") if is_short else _columns(names),
         text=lambda: map(safe, names),
     )
     return print_report(report, as_json=as_json, as_csv=as_csv)
@@ -70,10 +76,10 @@ async def list_subjects(
 
 async def _fetch_subjects(
     registry: SubjectRegistry, names: Sequence[str], failed: list[str]
-) -> AsyncIterator[tuple[str, SchemaSubject | None]]:
-    """Fetch subjects concurrently and yield (name, subject) pairs in order.
+) -> AsyncIterator[ListedSubject]:
+    """Fetch subjects concurrently and yield them in order.
 
-    If the registry refuses a subject, the subject is None and a message is appended to `failed`. Deleted
+    If the registry refuses a subject, it has no details, and a message is appended to `failed`. Deleted
     subjects are skipped.
     """
     general_rule = None
@@ -93,46 +99,49 @@ async def _fetch_subjects(
         result = await task
         match result:
             case SchemaSubject():
-                yield name, result
+                yield ListedSubject(name, result)
             case RegistryStatusError():
                 failed.append(f"could not read {name}: {result}")
-                yield name, None
+                yield ListedSubject(name)
             case NotInRegistryError():
                 pass  # The subject was deleted after it was listed.
             case _:
                 raise result
 
 
-async def _subject_documents(
-    subjects: AsyncIterator[tuple[str, SchemaSubject | None]],
-) -> AsyncIterator[dict[str, Any]]:
-    """Yield a JSON object for each subject, with null details if it could not be read."""
-    async for name, subject in subjects:
-        yield _name_only_document(name) if subject is None else subject_document(subject)
+def _columns(names: Sequence[str]) -> list[Column[ListedSubject]]:
+    """Return the columns of the list, with widths that are known before any details arrive."""
+
+    def name_width() -> int:
+        return max(map(text_width, ("SUBJECT", *map(safe, names))))
+
+    def detail(text: Callable[[SchemaSubject], str]) -> Callable[[ListedSubject], str]:
+        return lambda row: UNKNOWN if row.details is None else safe(text(row.details))
+
+    return [
+        Column("SUBJECT", "subject", lambda row: safe(row.name), width=name_width),
+        Column("TYPE", "type", detail(lambda subject: subject.newest.kind), width=lambda: len(PROTOBUF)),
+        Column("VERSIONS", "versions", detail(lambda subject: format_ranges(subject.versions))),
+        Column(
+            "COMPATIBILITY",
+            "compatibility",
+            detail(lambda subject: subject.rule or UNKNOWN),
+            width=lambda: len("BACKWARD_TRANSITIVE"),
+        ),
+        # The subject repeats the topic's name.
+        Column("TOPIC", "topic", lambda row: subject_topic(row.name) or "", drop_order=1, width=name_width),
+    ]
 
 
-async def _print_rows(
-    names: Sequence[str], subjects: AsyncIterator[tuple[str, SchemaSubject | None]]
-) -> None:
+async def _print_rows(columns: Sequence[Column[ListedSubject]], rows: AsyncIterator[ListedSubject]) -> None:
     """Print the table of subjects, one row as each arrives. A closed pipe ends the output early."""
-    longest = max(map(text_width, ("SUBJECT", *map(safe, names))))
-    columns = {"SUBJECT": longest, "TYPE": 8, "VERSIONS": 8, "COMPATIBILITY": 19, "TOPIC": longest}
-    table_width = sum(columns.values()) + len(GAP) * (len(columns) - 1)
-    if (width := output_width()) is not None and table_width > width:
-        del columns["TOPIC"]  # The subject repeats the topic's name.
-    titles = list(columns)
-    widths = list(columns.values())
+    kept = streamed_widths(columns, output_width())
+    titles = [column.title for column in kept]
+    widths = list(kept.values())
     output = AsyncStdout()
     await output.write((colourise(row_line(titles, widths), Tone.TITLE, is_coloured=supports_colour()),))
-    async for name, subject in subjects:
-        cells = {"SUBJECT": safe(name), "TOPIC": subject_topic(name) or ""}
-        if subject is not None:
-            cells |= {
-                "TYPE": safe(subject.newest.kind),
-                "VERSIONS": safe(format_ranges(subject.versions)),
-                "COMPATIBILITY": safe(subject.rule or "?"),
-            }
-        await output.write((row_line([cells.get(title, "?") for title in titles], widths),))
+    async for row in rows:
+        await output.write((row_line([column.plain_cell(row) for column in kept], widths),))
 
 
 async def show(registry: SubjectRegistry, subject: str, number: int | None, *, as_json: bool) -> int:
@@ -214,10 +223,12 @@ async def diff(
     return ExitCode.DONE
 
 
-def _name_only_document(name: str) -> dict[str, Any]:
-    """Return the JSON object for a subject whose details were not read, with those details null."""
+def _listed_document(row: ListedSubject) -> dict[str, Any]:
+    """Return a subject as a JSON object, whose details are null if they were not read."""
+    if row.details is not None:
+        return subject_document(row.details)
     unknown = dict.fromkeys(("type", "versions", "compatibility"))
-    return {"subject": name, **unknown, "topic": subject_topic(name)}
+    return {"subject": row.name, **unknown, "topic": subject_topic(row.name)}
 
 
 def subject_document(subject: SchemaSubject) -> dict[str, Any]:

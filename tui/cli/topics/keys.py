@@ -19,9 +19,8 @@ from ktui.tui.cli.fitting.width import fit_text, output_width
 from ktui.tui.cli.guarded_clusters import settle_masks
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records.decoding import create_decoder
-from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Report
-from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.reports.printer import column_lines, print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
 from ktui.tui.text.formats import number, percent
 from ktui.tui.text.key_stats import (
     decoding_failure,
@@ -36,17 +35,6 @@ from ktui.tui.text.key_stats import (
 from ktui.widgets.text.cells import plain
 
 Json = dict[str, Any]
-_TITLES: Final = ("SHARE", "SAMPLED", "PARTITION", "KEY")
-_CSV_COLUMNS: Final = (
-    "key",
-    "share",
-    "partition",
-    "count",
-    "partitions",
-    "masked",
-    "key_base64",
-    "not_decoded",
-)
 
 
 class ListedKey(NamedTuple):
@@ -54,6 +42,16 @@ class ListedKey(NamedTuple):
 
     stats: KeyShare
     decoded: DecodedText
+
+
+_COLUMNS: Final[Sequence[Column[ListedKey]]] = (
+    Column("KEY", "key", lambda key: format_key(key.decoded), place=Place.LAST),
+    Column("SHARE", "share", lambda key: format_share(key.stats.share), is_right=True),
+    *csv_only("partition"),
+    Column("SAMPLED", "count", lambda key: number(key.stats.count), is_right=True),
+    Column("PARTITION", "partitions", lambda key: format_key_partitions(key.stats), is_right=True),
+    *csv_only("masked", "key_base64", "not_decoded"),
+)
 
 
 async def show_keys(
@@ -76,7 +74,7 @@ async def show_keys(
         ),
         document=_key_document,
         envelope=lambda: keys_document(stats, ()) | {"keys": ROWS},
-        csv_columns=_CSV_COLUMNS,
+        columns=_COLUMNS,
         text=lambda: _text_lines(stats, keys),
         faults=unread_failures(stats, 0.0),
         notes=[f"note: {note}"] if as_csv else (),
@@ -106,11 +104,10 @@ async def _sample(brokers: BrokerLookup, name: str, limits: SampleLimits) -> Key
 
 def _text_lines(stats: KeyStats, keys: Sequence[ListedKey]) -> Iterator[str]:
     """Yield the table of keys, followed by the summary of the sample."""
-    rows = [
-        (format_share(key.share), number(key.count), format_key_partitions(key), format_key(decoded))
-        for key, decoded in keys
-    ]
-    yield from table_lines(_TITLES, rows, right=_TITLES[:-1]) if rows else (fit_text(no_keys_message(stats)),)
+    if keys:
+        yield from column_lines(_COLUMNS, keys, is_coloured=False)
+    else:
+        yield fit_text(no_keys_message(stats))
     if summary := summary_lines(stats, output_width()):
         yield ""
         yield from (fit_text(plain(line)) for line in summary)

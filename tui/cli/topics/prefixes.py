@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partition_states import TopicSummary
@@ -19,7 +19,7 @@ from ktui.adapters.topic_totals.totals import (
 )
 from ktui.lower_bound import LowerBound
 from ktui.tui.cli.reports.gaps import failed_reads
-from ktui.tui.cli.reports.report import ROWS, Column, Json, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Json, Place, Report, csv_only
 from ktui.tui.cli.topics.json import Rates, list_envelope
 from ktui.tui.cli.topics.snapshot import frozen_notes
 from ktui.tui.lists.slices import run_steps_sync
@@ -27,9 +27,6 @@ from ktui.tui.text.formats import rate
 from ktui.tui.text.partition_states import summary_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.totals import total_size_text
-
-_CSV_COLUMNS: Final = ("prefix", "topics", "partitions", "state", "size_bytes", "size_is_lower_bound")
-_CSV_RATE_COLUMNS: Final = ("rates.messages_per_s", "rates.bytes_per_s", "rates.is_lower_bound")
 
 
 class PrefixRow(NamedTuple):
@@ -49,20 +46,23 @@ def prefix_columns(*, has_rates: bool) -> list[Column[PrefixRow]]:
     rates = (
         amount("MSG/S", "rates.messages_per_s", lambda row: rate(row.messages_per_s)),
         amount("BYTES/S", "rates.bytes_per_s", lambda row: total_size_text(row.bytes_per_s)),
+        *csv_only("rates.is_lower_bound"),
     )
     return [
         Column("PREFIX", "prefix", lambda row: safe(row.group.label)),
         amount("TOPICS", "topics", lambda row: str(len(row.group.topics))),
         amount("PARTITIONS", "partitions", lambda row: str(row.group.partitions)),
-        amount("SIZE", "size_bytes", lambda row: total_size_text(row.size)),
-        *(rates if has_rates else ()),
         Column(
             "HEALTH",
             "state",
             lambda row: summary_text(row.health),
+            place=Place.LAST,
             is_greatest_first=True,
             sort_key=lambda row: (-STATES_WORST_FIRST.index(row.health.state), row.health.partitions),
         ),
+        amount("SIZE", "size_bytes", lambda row: total_size_text(row.size)),
+        *csv_only("size_is_lower_bound"),
+        *(rates if has_rates else ()),
     ]
 
 
@@ -100,7 +100,6 @@ def prefixes_report(
         gaps=failed_reads(snapshot.faults) if is_low else (),
         document=document,
         envelope=lambda: list_envelope(snapshot, topics=None) | {"prefixes": ROWS},
-        csv_columns=(*_CSV_COLUMNS, *(() if rates is None else _CSV_RATE_COLUMNS)),
         columns=prefix_columns(has_rates=rates is not None),
         faults=snapshot.faults,
         notes=frozen_notes(snapshot),

@@ -12,17 +12,13 @@ from ktui.adapters.polling.topic_producers import TopicProducer, fetch_topic_pro
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
 from ktui.tui.text.open_transactions import describe_open_offsets
 from ktui.tui.text.sanitise import safe
 
 _NO_PRODUCERS: Final = (
     "No idempotent producers have written to this topic recently. Brokers do not track other producers."
 )
-_CSV_COLUMNS: Final = (
-    "producer_id", "transactional_id", "partition", "epoch", "last_sequence", "last_write", "open_since_offset",
-    "transaction_status",
-)  # fmt: skip
 
 
 async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, as_csv: bool = False) -> int:
@@ -48,7 +44,6 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, 
         gaps=result.gaps,
         document=_producer_document,
         envelope=lambda: {"topic": name, "producers": ROWS, "faults": fault_documents(result.faults)},
-        csv_columns=_CSV_COLUMNS,
         csv_rows=_csv_rows,
         columns=_columns(),
         if_empty="" if result.gaps else _NO_PRODUCERS,
@@ -95,17 +90,21 @@ def _format_timestamp(timestamp_ms: int) -> str | None:
 
 
 def _columns() -> Sequence[Column[TopicProducer]]:
+    """Return the columns. The table has a row per producer, and CSV a row per producer and partition."""
     return (
-        Column("PRODUCER", "producer_id", lambda row: str(row.id), is_right=True),
-        Column("EPOCH", "epoch", lambda row: str(row.epoch), is_right=True),
+        Column("PRODUCER", "producer_id", lambda row: str(row.id), place=Place.FIRST, is_right=True),
         Column(
             "TRANSACTIONAL ID",
             "transactional_id",
             lambda row: "-" if row.transaction is None else safe(row.transaction.transactional_id),
         ),
-        Column("PARTITIONS", "partitions", lambda row: str(len(row.on)), is_right=True),
+        *csv_only("partition"),
+        Column("EPOCH", "epoch", lambda row: str(row.epoch), place=Place.FIRST, is_right=True),
+        *csv_only("last_sequence"),
+        Column("PARTITIONS", "partitions", lambda row: str(len(row.on)), in_csv=False, is_right=True),
         Column("LAST WRITE", "last_write", lambda row: _format_timestamp(row.last_write_ms) or "-"),
-        Column("OPEN TRANSACTION", "transaction_state", format_open_transactions),
+        Column("OPEN TRANSACTION", "transaction_state", format_open_transactions, in_csv=False),
+        *csv_only("open_since_offset", "transaction_status"),
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any, Final
+from typing import Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.health import PartitionClass
@@ -16,7 +16,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.frozen import frozen
-from ktui.tui.cli.cluster.partition_table import PARTITION_COLUMNS, PartitionRow, partition_rows
+from ktui.tui.cli.cluster.partition_table import UNHEALTHY_COLUMNS, PartitionRow, partition_rows
 from ktui.tui.cli.cluster.status_json import (
     ClassifiedPartition,
     unhealthy_partition_document,
@@ -26,22 +26,9 @@ from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Json, Report
 from ktui.tui.cli.saved_names import save_topics
 from ktui.tui.cli.selection import report_unmatched, select_topics
+from ktui.tui.cli.topics.columns import list_columns
 from ktui.tui.cli.topics.json import Rates, list_envelope, topic_document
 from ktui.tui.cli.topics.snapshot import frozen_notes, state_gaps
-from ktui.tui.cli.topics.text import list_columns
-
-_CSV_COLUMNS: Final = (
-    "name",
-    "id",
-    "internal",
-    "partitions",
-    "replication_factor",
-    "min_isr",
-    "size_bytes",
-    "health",
-)
-_CSV_RATE_COLUMNS: Final = ("rates.messages_per_s", "rates.bytes_per_s", "rates.method")
-_CSV_PARTITION_COLUMNS: Final = ("topic", "partition", "leader", "replicas", "isr", "min_isr", "class")
 
 
 @frozen
@@ -128,7 +115,7 @@ def _sorter(options: TopicListOptions) -> Callable[[Report[Any]], Report[Any]]:
     from ktui.tui.cli.topics.prefixes import prefix_columns
 
     if options.is_about_partitions:
-        return partial(sorted_report, order=parse_sort_order(options.sort, PARTITION_COLUMNS))
+        return partial(sorted_report, order=parse_sort_order(options.sort, UNHEALTHY_COLUMNS))
     has_rates = options.rates_s is not None
     columns: Sequence[Column[Any]] = (
         prefix_columns(has_rates=has_rates)
@@ -154,7 +141,6 @@ def _topics_report(
         gaps=(),  # One response lists all topics. Any other failure leaves a cell unknown.
         document=partial(topic_document, snapshot, Stalls.from_snapshot(snapshot), rates),
         envelope=lambda: list_envelope(snapshot, topics=ROWS),
-        csv_columns=(*_CSV_COLUMNS, *(() if rates is None else _CSV_RATE_COLUMNS)),
         columns=list_columns(snapshot, rates),
         faults=snapshot.faults,
         notes=frozen_notes(snapshot),
@@ -182,8 +168,7 @@ def _partitions_report(snapshot: ClusterSnapshot, options: TopicListOptions) -> 
         gaps=state_gaps(snapshot),
         document=document,
         envelope=envelope,
-        csv_columns=_CSV_PARTITION_COLUMNS,
-        columns=PARTITION_COLUMNS,
+        columns=UNHEALTHY_COLUMNS,
         if_empty="",
         faults=snapshot.faults,
         notes=frozen_notes(snapshot),

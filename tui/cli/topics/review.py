@@ -19,14 +19,14 @@ from ktui.tui.cli.fitting import prose
 from ktui.tui.cli.fitting.width import fit_text, output_width
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Report
+from ktui.tui.cli.reports.report import ROWS, Report, csv_only
 from ktui.tui.cli.selection import report_unmatched, select_topics
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.topic_review import describe_totals, explain
 from ktui.widgets.text.cells import Tone
 
-_CSV_COLUMNS: Final = (
+_COLUMNS: Final = csv_only(
     "topic", "kind", "bytes", "partition", "offset", "summary", "evidence", "caveat", "fix", "command", "reclaimable",
 )  # fmt: skip
 _INDENT: Final = " " * 7
@@ -72,7 +72,7 @@ def _report(review: TopicReview, target: ConnectionConfig) -> Report[Finding]:
         gaps=review.gaps,
         document=lambda finding: _finding_document(finding, review, target),
         envelope=lambda: review_document(review, target) | {"findings": ROWS},
-        csv_columns=_CSV_COLUMNS,
+        columns=_COLUMNS,
         text=lambda: map(fit_text, _text_lines(review, target)),
         faults=review.faults,
         notes=[f"note: {note}" for note in _unknown_notes(review)],

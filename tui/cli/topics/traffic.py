@@ -23,7 +23,7 @@ from ktui.past_rate import PastEstimate
 from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Report
+from ktui.tui.cli.reports.report import ROWS, Report, csv_only
 from ktui.tui.cli.selection import expand_patterns, report_unmatched, unmatched_errors
 from ktui.tui.cli.since import parse_since
 from ktui.tui.text.formats import rate
@@ -41,7 +41,7 @@ _DEFAULT_STEPS: Final = 100
 _MIN_PEAK_MS: Final = 10_000
 _CHART_ROWS: Final = 10
 _MAX_WIDTH: Final = 120
-_CSV_COLUMNS: Final = ("topic", "start_ms", "messages", "complete", "start")
+_COLUMNS: Final = csv_only("topic", "start_ms", "messages", "complete", "start")
 _LEGENDS: Final = {Glyphs.BLOCKS: "░ estimate   · unknown", Glyphs.ASCII: "/ estimate   ? unknown"}
 
 
@@ -83,7 +83,7 @@ async def show_traffic(
         ],
         document=dict,
         envelope=lambda: {"step_ms": step_ms, "topics": ROWS},
-        csv_columns=_CSV_COLUMNS,
+        columns=_COLUMNS,
         csv_rows=_csv_rows,
         text=lambda: map(fit_text, _all_lines(topics, step_ms)),
         notes=notes if as_csv else (),  # The text has them below each chart.

@@ -20,25 +20,25 @@ from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Column, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.transactions import abort_command, format_groups, format_transactional_id, verdict_reason
 
 _COLUMNS: Final[Sequence[Column[PartitionTransaction]]] = (
-    Column("TOPIC", "topic", lambda row: safe(row.topic)),
-    Column("PARTITION", "partition", lambda row: str(row.partition), is_right=True),
-    Column("START OFFSET", "start_offset", lambda row: _exact(row.start_offset), is_right=True),
-    Column("HELD BACK", "held_back", lambda row: number(row.held_back), is_right=True),
+    Column("TOPIC", "topic", lambda row: safe(row.topic), place=Place.FIRST),
+    Column("PARTITION", "partition", lambda row: str(row.partition), place=Place.FIRST, is_right=True),
     Column("PRODUCER", "producer_id", lambda row: _exact(row.producer_id), is_right=True),
+    Column(
+        "START OFFSET", "start_offset", lambda row: _exact(row.start_offset), place=Place.FIRST, is_right=True
+    ),
     Column("TRANSACTIONAL ID", "transactional_id", format_transactional_id),
+    Column("VERDICT", "verdict", lambda row: str(row.status), place=Place.LAST),
+    *csv_only("reason"),
+    Column("HELD BACK", "held_back", lambda row: number(row.held_back), place=Place.FIRST, is_right=True),
     Column("WAITING GROUPS", "groups", lambda row: format_groups(row.groups)),
-    Column("VERDICT", "verdict", lambda row: str(row.status)),
+    *csv_only("started"),
 )
-_CSV_COLUMNS: Final = (
-    "topic", "partition", "producer_id", "start_offset", "transactional_id", "verdict", "reason", "held_back",
-    "groups", "started",
-)  # fmt: skip
 _MAX_NOTES: Final = 5
 _UNDETERMINED: Final = ExitCode.NO_CONNECTION
 
@@ -76,7 +76,6 @@ def _report(scan: TransactionsSnapshot, *, only_hanging: bool) -> Report[Partiti
             "transactions": ROWS,
             "faults": fault_documents(scan.faults),
         },
-        csv_columns=_CSV_COLUMNS,
         columns=_COLUMNS,
         if_empty=f"No {'hanging' if only_hanging else 'open'} transactions were found{where}.",
         faults=scan.faults,

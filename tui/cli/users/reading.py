@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Iterator, Sequence
+from typing import Any, Final
 
-from ktui.adapters.acls.model import ScramUser
+from ktui.adapters.acls.model import ScramUser, quote_if_padded
 from ktui.adapters.acls.queries import fetch_users
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
-from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Report
-from ktui.tui.cli.text_table import screen_table_lines
-from ktui.tui.views.users.rows import USER_COLUMNS, user_rows
+from ktui.tui.cli.reports.printer import column_lines, print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.users.rows import mechanisms_text
+
+_COLUMNS: Final[Sequence[Column[ScramUser]]] = (
+    Column("USER", "name", lambda user: safe(quote_if_padded(user.name))),
+    Column("MECHANISMS (ITERATIONS)", "mechanisms", mechanisms_text, in_csv=False),
+    *csv_only("mechanism", "iterations"),
+)
 
 
 async def list_users(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:
@@ -26,9 +32,9 @@ async def list_users(target: ConnectionConfig, *, as_json: bool, as_csv: bool = 
         gaps=(),
         document=user_document,
         envelope=lambda: {"users": ROWS},
-        csv_columns=("name", "mechanism", "iterations"),
+        columns=_COLUMNS,
         csv_rows=_csv_rows,
-        text=lambda: screen_table_lines(USER_COLUMNS, user_rows(users, lambda _: True)),
+        text=lambda: column_lines(_COLUMNS, users, is_coloured=False),
     )
     return print_report(report, as_json=as_json, as_csv=as_csv)
 

@@ -101,9 +101,14 @@ def _acl_row(entry: AclEntry) -> Row:
         TextRun(safe(entry.operation)),
         TextRun(safe(entry.kind), Tone.MUTED),
         name_cell(entry),
-        TextRun("any" if entry.host == ANY_HOST else safe(entry.host), Tone.MUTED, value=entry.host),
+        TextRun(host_text(entry), Tone.MUTED, value=entry.host),
     )
     return Row(entry, cells)
+
+
+def host_text(entry: AclEntry) -> str:
+    """Format an ACL's host, or "any" for the wildcard."""
+    return "any" if entry.host == ANY_HOST else safe(entry.host)
 
 
 def name_cell(entry: AclEntry) -> Line:

@@ -8,7 +8,8 @@ from ktui.adapters.cluster.topics import TopicMap, TopicSettings
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.rates import RateRenderer
-from ktui.tui.cli.topics.text import list_columns
+from ktui.tui.cli.reports.report import table_columns
+from ktui.tui.cli.topics.columns import list_columns
 from ktui.tui.lists.ordering import have_same_names
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import sort_topics
@@ -194,4 +195,8 @@ def test_topic_list_has_the_health_of_the_screen(brokers: tuple[int, ...], label
     orders = topic("orders", 1, brokers=brokers, settings=replace(SETTINGS, min_isr=min(2, len(brokers))))
     snapshot = kraft([orders])
     context = rows.TopicRowContext.from_snapshot(snapshot, ProblemsSnapshot())
-    assert texts(orders, context)[4].strip() == list_columns(snapshot, None)[-1].text(orders).text == label
+    assert (
+        texts(orders, context)[4].strip()
+        == table_columns(list_columns(snapshot, None))[-1].cell(orders).text
+        == label
+    )
