@@ -6,7 +6,6 @@ import json
 from dataclasses import replace
 from unittest.mock import AsyncMock
 
-import click
 import pytest
 
 from ktui.adapters.cluster.model import DiskSizes
@@ -20,6 +19,8 @@ from ktui.tui.cli.reports.printer import column_lines
 from ktui.tui.cli.selection import expand_patterns
 from ktui.tui.cli.topics.columns import list_columns
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
+from tests.support.network.non_kafka_servers import closed_port
+from tests.tui.cli.ktui_runner import ktui
 from tests.tui.cli.topics.topic_stage import FULL, SNAPSHOT, Stage, rows, stage
 
 __all__ = ["stage"]
@@ -71,8 +72,16 @@ async def test_pattern_that_matches_nothing_is_reported_after_the_other_topics(s
 
 
 async def test_sorting_by_a_rate_needs_rates(stage: Stage) -> None:
-    with pytest.raises(click.UsageError, match=r"Choose from: topic, .* add --rates"):
+    with pytest.raises(ConfigError, match=r"Choose from: topic, .* add --rates"):
         await list_topics(stage.target, TopicListOptions(sort="msg/s"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("noun", ["topic", "partition"])
+def test_unknown_sort_column_is_a_plain_error_before_ktui_connects(noun: str) -> None:
+    done = ktui(noun, "list", "--sort", "nope", "-b", closed_port())
+    assert done.returncode == 2
+    assert done.stderr.startswith("ktui: --sort: This table has no column 'nope'. Choose from: topic, ")
 
 
 @pytest.mark.parametrize(("length", "extra_lines"), [(25, 0), (45, 0), (60, 0), (78, 1)])

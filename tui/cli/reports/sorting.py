@@ -7,8 +7,7 @@ from dataclasses import replace
 from operator import itemgetter
 from typing import Any, NamedTuple
 
-import click
-
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.actions.command import CommandError
 from ktui.tui.cli.reports.report import Column, Report, table_columns
 from ktui.tui.lists.sort_argument import parse_sort_argument
@@ -23,13 +22,13 @@ class SortOrder(NamedTuple):
 
 
 def parse_sort_order[R](text: str, columns: Sequence[Column[R]], hint: str = "") -> SortOrder:
-    """Parse `COLUMN`, `COLUMN:asc` or `COLUMN:desc`. Raises UsageError, which ends with `hint`."""
+    """Parse `COLUMN`, `COLUMN:asc` or `COLUMN:desc`. Raises ConfigError, which ends with `hint`."""
     columns = table_columns(columns)
     specs = [ColumnSpec(column.field, column.title, 0) for column in columns]
     try:
         spec, is_descending = parse_sort_argument(text.replace(":", " "), specs)
     except CommandError as error:
-        raise click.UsageError(f"--sort: {error} {hint}".rstrip()) from None
+        raise ConfigError(f"--sort: {error} {hint}".rstrip()) from None
     column = columns[specs.index(spec)]
     return SortOrder(column.field, column.is_greatest_first if is_descending is None else is_descending)
 

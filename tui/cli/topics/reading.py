@@ -108,7 +108,7 @@ def _report(snapshot: ClusterSnapshot, options: TopicListOptions, rates: Rates |
 
 
 def _sorter(options: TopicListOptions) -> Callable[[Report[Any]], Report[Any]]:
-    """Return the function that applies `--sort`. Raises UsageError for an unknown column, before anything is read."""
+    """Return the function that applies `--sort`. Raises ConfigError for an unknown column, before anything is read."""
     if options.sort is None:
         return lambda report: report
     from ktui.tui.cli.reports.sorting import parse_sort_order, sorted_report

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 
-import click
 import pytest
 
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli import text_table
 from ktui.tui.cli.acls import reading as acls
 from ktui.tui.cli.brokers import listing as brokers
@@ -74,7 +74,7 @@ async def test_column_added_to_topic_list_takes_one_declaration(topic_list, monk
 
 
 async def test_sort_offers_the_columns_of_the_table_in_its_order(topic_list) -> None:
-    with pytest.raises(click.UsageError, match=r"Choose from: topic, partitions, .*bytes/s, health\.$"):
+    with pytest.raises(ConfigError, match=r"Choose from: topic, partitions, .*bytes/s, health\.$"):
         await topic_list(sort="internal", rates_s=1)
 
 
