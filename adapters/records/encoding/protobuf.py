@@ -22,7 +22,6 @@ from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_pat
 from ktui.adapters.records.encoding.protobuf_fields import (
     find_field,
     is_map,
-    is_repeated,
     is_well_known_type,
     message_fields,
 )
@@ -111,7 +110,7 @@ class _MessageBuilder:
         self, descriptor: Any, field: Any, name: str, value: object, path: str
     ) -> SchemaMismatchError:
         """Return the error for an invalid field, narrowed to one element if the field is repeated or a map."""
-        if not is_repeated(field):
+        if not field.is_repeated:
             return self._value_mismatch(field, value, path)
         expected_type = f"array of {_describe_type(field)}"
         is_collection = isinstance(value, list)
@@ -159,7 +158,7 @@ def _find_non_object(descriptor: Any, content: object, path: str) -> SchemaMisma
         child_path = field_path(path, name)
         item_type = field.message_type
         parts: Iterable[tuple[str, object, object]] = ((child_path, value, None),)
-        if is_repeated(field):
+        if field.is_repeated:
             parts = (
                 _split_elements(value, child_path)
                 if isinstance(value, dict if is_map(field) else list)

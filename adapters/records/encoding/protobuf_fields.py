@@ -3,11 +3,7 @@
 from __future__ import annotations
 
 from functools import lru_cache
-from typing import Any, Final
-
-from google.protobuf import descriptor_pb2
-
-_REPEATED: Final = descriptor_pb2.FieldDescriptorProto.LABEL_REPEATED
+from typing import Any
 
 
 def is_well_known_type(descriptor: Any) -> bool:
@@ -37,12 +33,3 @@ def message_fields(descriptor: Any) -> dict[str, Any]:
 
 def is_map(field: Any) -> bool:
     return field.message_type is not None and bool(field.message_type.GetOptions().map_entry)
-
-
-def is_repeated(field: Any) -> bool:
-    """Return whether a field is repeated.
-
-    Older protobuf releases only have `label`, which newer releases deprecate.
-    """
-    repeats = getattr(field, "is_repeated", None)
-    return bool(field.label == _REPEATED if repeats is None else repeats)

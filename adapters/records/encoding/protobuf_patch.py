@@ -8,7 +8,7 @@ from google.protobuf.unknown_fields import UnknownFieldSet
 
 from ktui.adapters.records.encoding.edits import align_items
 from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path
-from ktui.adapters.records.encoding.protobuf_fields import find_field, is_map, is_repeated, is_well_known_type
+from ktui.adapters.records.encoding.protobuf_fields import find_field, is_map, is_well_known_type
 
 
 def patch_message(message: Any, shown: Any, edited: Any, before: Any, after: Any, path: str = "") -> None:
@@ -39,7 +39,7 @@ def patch_message(message: Any, shown: Any, edited: Any, before: Any, after: Any
             _replace_field(message, edited, field)
             continue
         versions = tuple(getattr(each, field.name) for each in (message, shown, edited))
-        if not is_repeated(field):
+        if not field.is_repeated:
             patch_message(versions[0], versions[1], versions[2], before[name], after[name], inner_path)
         elif not is_map(field):
             _patch_list(versions, before[name], after[name], inner_path)
@@ -54,7 +54,7 @@ def _replace_field(message: Any, edited: Any, field: Any) -> None:
     value = next((value for each, value in edited.ListFields() if each.number == field.number), None)
     if value is None:
         return
-    if is_repeated(field):
+    if field.is_repeated:
         getattr(message, field.name).MergeFrom(value)
     elif field.message_type is not None:
         getattr(message, field.name).CopyFrom(value)

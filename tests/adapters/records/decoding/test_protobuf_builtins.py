@@ -32,7 +32,7 @@ def published() -> Iterator[Any]:
 def described(kind: Any) -> object:
     """Return the properties that determine the bytes and the JSON of a message."""
     fields = [
-        (one.name, one.number, one.type, getattr(one, "is_repeated", None), one.json_name, one.containing_oneof is None,
+        (one.name, one.number, one.type, one.is_repeated, one.json_name, one.containing_oneof is None,
          one.message_type and one.message_type.full_name)
         for one in kind.fields
     ]  # fmt: skip
