@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from pkgutil import resolve_name
 
 import pytest
 
@@ -121,9 +120,9 @@ def test_preloading_imports_the_numbered_screens_but_no_rare_screen_or_operation
 
 
 def test_every_screen_and_dialog_that_loads_on_first_use_exists() -> None:
-    views = [f"views.{view}" for screen in SCREENS for view in (screen.view, screen.choice) if view]
-    for path in (*views, *(command.opens for command in COMMANDS if command.opens)):
-        assert callable(resolve_name(f"ktui.tui.{path}")), path
+    views = [load for screen in SCREENS for load in (screen.view, screen.choice) if load]
+    dialogs = [load for command in COMMANDS for load in (command.opens, command.opens_in_demo) if load]
+    assert all(callable(load()) for load in (*views, *dialogs))
 
 
 def test_looking_up_an_operation_imports_no_other() -> None:

@@ -172,7 +172,7 @@ def batch_or_single(changes: Sequence[Change]) -> Change:
 
 def _name(plan: ChangePlan) -> str:
     """Return the name under which a plan is listed in its batch."""
-    return plan.operation.batch_subject(plan.change).text
+    return operation_for(plan.change).batch_subject(plan.change).text
 
 
 def _plan_facts(plan: ChangePlan, *, with_undo: bool) -> Iterator[str]:

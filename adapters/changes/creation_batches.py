@@ -12,6 +12,7 @@ from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.joint_creation import JOINT_CREATION, JointCreation
 from ktui.adapters.changes.operation import ReportProgress
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.shared_reads import MAX_CHECK_AGE_S, read_together, sharing_reads
 from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 
@@ -26,7 +27,7 @@ def creation_batches(plans: Sequence[ChangePlan]) -> Iterator[list[ChangePlan]]:
     batch: list[ChangePlan] = []
     total = 0
     for plan in plans:
-        partitions = plan.operation.new_partitions(plan, plan.change) or _ASSUMED_PARTITIONS
+        partitions = operation_for(plan.change).new_partitions(plan, plan.change) or _ASSUMED_PARTITIONS
         is_full = len(batch) == TOPICS_PER_BATCH or total + partitions > _PARTITIONS_PER_REQUEST
         if batch and (is_full or plan.refusals or batch[-1].refusals):
             yield batch

@@ -13,6 +13,7 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.validate_only import might_apply_validation
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -37,7 +38,7 @@ async def validate_if_possible(executor: ChangeExecutor, plan: ChangePlan) -> tu
 
     Raises RequestError if Kafka rejects the change.
     """
-    if not plan.operation.supports_validation:
+    if not operation_for(plan.change).supports_validation:
         return plan, NO_VALIDATION
     if any(refusal.guard is not GuardName.LOCKED for refusal in plan.refusals):
         return plan, "it would be blocked"
@@ -90,7 +91,7 @@ async def _within_quota(context: PlanContext, plan: ChangePlan) -> Change | None
 
     Raises RequestError if the real one exceeds KRaft's limit, which some releases check only after charging the quota.
     """
-    operation: Operation[Change] = plan.operation
+    operation: Operation[Change] = operation_for(plan.change)
     count = operation.new_partitions(plan, plan.change)
     if count in (0, 1) or not await is_validation_charged(context):
         return None

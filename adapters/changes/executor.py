@@ -250,7 +250,9 @@ class ChangeExecutor:
         plan = self._complete_plan(operation, draft, identity, missing)
         if draft.receiver is None and self.snapshot().has_no_controller:
             plan = replace(plan, warnings=(_NO_CONTROLLER_WARNING, *plan.warnings))
-        reminder = self._last_attempt(plan.operation.name, plan.cluster_id, plan.subject).reminder()
+        reminder = self._last_attempt(
+            operation_for(plan.change).name, plan.cluster_id, plan.subject
+        ).reminder()
         if not operation.has_journal:
             reminder = self._unfinished.reminder(operation.name, plan.cluster_id, plan.subject) or reminder
         return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
@@ -341,7 +343,6 @@ class ChangeExecutor:
         harms = found_harms(draft.harm_checks)
         return ChangePlan(
             change=change,
-            operation=operation,
             subject=operation.subject(change),
             cluster_id=identity.cluster_id,
             mode=identity.mode,
@@ -435,7 +436,7 @@ class ChangeExecutor:
             return []
         self._unchecked = []
         with self._working():
-            messages = await applied[0].sent.operation.check_lasting(
+            messages = await operation_for(applied[0].sent.change).check_lasting(
                 self.admin, [one.sent for one in applied]
             )
         outcomes = []
@@ -466,7 +467,7 @@ class ChangeExecutor:
     @contextlib.contextmanager
     def _tracked(self, plan: ChangePlan, report: ReportProgress) -> Iterator[_StageTracker]:
         """List the change as running work during the block, and yield the receiver of its progress."""
-        operation = plan.operation
+        operation = operation_for(plan.change)
         stages = _StageTracker(report)
         if not self.is_interruptible:
             yield stages
@@ -477,7 +478,7 @@ class ChangeExecutor:
                 return stages.interruption_message(plan)
 
         title = f"{operation.name.replace('-', ' ').capitalize()}: {plan.subject.text}"
-        last_attempt = self._last_attempt(plan.operation.name, plan.cluster_id, plan.subject)
+        last_attempt = self._last_attempt(operation_for(plan.change).name, plan.cluster_id, plan.subject)
         with track(title, message, None if operation.has_journal else last_attempt) as stages.work:
             try:
                 yield stages
@@ -493,7 +494,7 @@ class ChangeExecutor:
         requested = plan
         if plan.is_reviewed and not plan.refusals and plan.confirmation.rejection_reason(typed) is None:
             with optional_reads_timeout(self._target.timeout_s):
-                plan = await plan.operation.refreshed(self.admin, plan)
+                plan = await operation_for(plan.change).refreshed(self.admin, plan)
         intent = self._planned_intent(plan)
         saved_to: tuple[Path, ...] = ()
         try:
@@ -528,10 +529,10 @@ class ChangeExecutor:
         if self._unchecked is not None and outcome.is_done:
             self._unchecked.append(_AppliedChange(requested, plan, intent))
         if self._follower is not None:
-            plan.operation.on_accepted(self._follower, plan.change)
+            operation_for(plan.change).on_accepted(self._follower, plan.change)
         for deleted in plan.definitions if outcome.is_done else ():
             self._last_attempt(
-                plan.operation.name, plan.cluster_id, ChangeSubject.topics(deleted.name)
+                operation_for(plan.change).name, plan.cluster_id, ChangeSubject.topics(deleted.name)
             ).forget_subject()
         notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
         file = outcome.rollback_path
@@ -557,7 +558,7 @@ class ChangeExecutor:
     def _while_sending(self, plan: ChangePlan) -> contextlib.AbstractAsyncContextManager[None]:
         if self._follower is None:
             return contextlib.nullcontext()
-        return plan.operation.while_sending(self._follower, plan, plan.change)
+        return operation_for(plan.change).while_sending(self._follower, plan, plan.change)
 
     async def _enforce_guards(self, plan: ChangePlan, typed: str | None) -> Findings:
         """Raise if a guard, a missing permission, the confirmation or the final recheck forbids the change.
@@ -567,7 +568,7 @@ class ChangeExecutor:
         """
         is_fresh = not plan.is_reviewed and time.monotonic() - plan.planned_at_s < _FRESH_PLAN_S
         rechecks_harms = bool(plan.harm_checks) and not is_fresh
-        if rechecks_harms or not plan.operation.overlaps_checks:
+        if rechecks_harms or not operation_for(plan.change).overlaps_checks:
             await self._check_guards(plan, typed)
             # Measuring can take seconds, which would outdate the preconditions.
             measured = await self._measure_harms(plan.harm_checks) if rechecks_harms else HARMLESS
@@ -580,7 +581,7 @@ class ChangeExecutor:
         return HARMLESS
 
     async def _check_guards(self, plan: ChangePlan, typed: str | None) -> None:
-        operation = plan.operation
+        operation = operation_for(plan.change)
         identity = await self._verified_identity(operation, plan.change)
         objections = self._objections(operation, plan.change, identity.cluster_id, plan.impact)
         planned = [refusal for refusal in plan.refusals if refusal.guard in _DECIDED_BY_PLAN]
@@ -607,7 +608,7 @@ class ChangeExecutor:
             raise outdated_plan_error(f"a harm has appeared. {harm.message.rstrip('.')}")
 
     async def _recheck(self, plan: ChangePlan) -> None:
-        operation = plan.operation
+        operation = operation_for(plan.change)
         try:
             with optional_reads_timeout(self._target.timeout_s):
                 await operation.recheck(self.admin, plan.change)
@@ -656,7 +657,7 @@ class ChangeExecutor:
 
         Returns the outcome, and a warning if the result could not be logged.
         """
-        operation = plan.operation
+        operation = operation_for(plan.change)
         limit_s = self._target.timeout_s if self._target.is_timeout_typed else DEFAULT_LIMIT_S
         recheck = partial(self._recheck_topics, plan)
         quota = QuotaWait(limit_s, recheck, stages.update)
@@ -713,10 +714,15 @@ class ChangeExecutor:
 
     def _planned_intent(self, plan: ChangePlan) -> AuditIntent:
         """Build the audit entry for a plan."""
-        parameters = plan.operation.parameters(plan, plan.change)
+        parameters = operation_for(plan.change).parameters(plan, plan.change)
         profile = self._audited_profile(plan.cluster_id)
         return AuditIntent(
-            plan.operation.name, plan.subject, parameters, plan.cluster_id, profile, self._principal
+            operation_for(plan.change).name,
+            plan.subject,
+            parameters,
+            plan.cluster_id,
+            profile,
+            self._principal,
         )
 
     def _audited_profile(self, cluster_id: str | None) -> str | None:
@@ -737,7 +743,7 @@ class _StageTracker:
         """Return what is known about the change if ktui is interrupted now."""
         if self._if_interrupted is not None and self.stage is not ChangeStage.CHECKING:
             return self._if_interrupted()
-        return plan.operation.interruption_message(plan.change, self.stage)
+        return operation_for(plan.change).interruption_message(plan.change, self.stage)
 
     def update(self, progress: ChangeProgress) -> None:
         """Record the stage and forward the progress report."""
@@ -757,7 +763,7 @@ def _stating_outcome(plan: ChangePlan) -> Iterator[None]:
     except GuardError, RequestError, UnknownOutcomeError, ConfigError:
         raise
     except AdapterError as error:
-        not_done = plan.operation.not_done_text(plan.change)
+        not_done = operation_for(plan.change).not_done_text(plan.change)
         raise (error if error.states_outcome else with_message(error, f"{not_done}: {error}")) from error
 
 

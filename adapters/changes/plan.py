@@ -7,7 +7,6 @@ from collections.abc import Callable
 from dataclasses import field
 from enum import StrEnum
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
 
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
 from ktui.adapters.changes.guard import GuardRefusal
@@ -18,9 +17,6 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Concentration
 from ktui.frozen import frozen
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes.operation import Operation
 
 
 @frozen
@@ -86,7 +82,6 @@ class ChangePlan:
     """A change that is ready for the user to review and for `ChangeExecutor` to apply. Nothing has been sent yet."""
 
     change: Change
-    operation: Operation[Any]
     subject: ChangeSubject
     cluster_id: str | None
     mode: Mode

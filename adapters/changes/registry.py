@@ -5,79 +5,126 @@ An operation is imported on first use, because all of them together take 10 MB a
 
 from __future__ import annotations
 
+import re
 from collections import UserDict
-from collections.abc import Mapping
-from importlib import import_module
+from collections.abc import Callable, Mapping
+from functools import cache
 from typing import Any, Final
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
+lazy from ktui.adapters.changes.operations.abort_transaction import AbortTransactionOperation
+lazy from ktui.adapters.changes.operations.add_partitions import AddPartitionsOperation
+lazy from ktui.adapters.changes.operations.add_voter import AddVoterOperation
+lazy from ktui.adapters.changes.operations.alter_config import AlterConfigOperation
+lazy from ktui.adapters.changes.operations.alter_configs import AlterConfigsOperation
+lazy from ktui.adapters.changes.operations.balance import BalanceDisksOperation
+lazy from ktui.adapters.changes.operations.cancel_balance import CancelBalanceOperation
+lazy from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignmentOperation
+lazy from ktui.adapters.changes.operations.clear_throttle import ClearThrottleOperation
+lazy from ktui.adapters.changes.operations.create_acls import CreateAclsOperation
+lazy from ktui.adapters.changes.operations.create_connector import CreateConnectorOperation
+lazy from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
+lazy from ktui.adapters.changes.operations.delete_acls import DeleteAclsOperation
+lazy from ktui.adapters.changes.operations.delete_connector import DeleteConnectorOperation
+lazy from ktui.adapters.changes.operations.delete_group import DeleteGroupOperation
+lazy from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsetsOperation
+lazy from ktui.adapters.changes.operations.delete_groups import DeleteGroupsOperation
+lazy from ktui.adapters.changes.operations.delete_quota import DeleteQuotaOperation
+lazy from ktui.adapters.changes.operations.delete_records import DeleteRecordsOperation
+lazy from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation
+lazy from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation
+lazy from ktui.adapters.changes.operations.delete_topics import DeleteTopicsOperation
+lazy from ktui.adapters.changes.operations.delete_user import DeleteUserOperation
+lazy from ktui.adapters.changes.operations.edit_connector import EditConnectorOperation
+lazy from ktui.adapters.changes.operations.elect_leaders import ElectLeadersOperation
+lazy from ktui.adapters.changes.operations.elect_unclean import ElectUncleanOperation
+lazy from ktui.adapters.changes.operations.fence_producer import FenceProducerOperation
+lazy from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgradeOperation
+lazy from ktui.adapters.changes.operations.pause_connector import PauseConnectorOperation
+lazy from ktui.adapters.changes.operations.produce import ProduceOperation
+lazy from ktui.adapters.changes.operations.reassign import ReassignOperation
+lazy from ktui.adapters.changes.operations.register_schema import RegisterSchemaOperation
+lazy from ktui.adapters.changes.operations.remove_voter import RemoveVoterOperation
+lazy from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsetsOperation
+lazy from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
+lazy from ktui.adapters.changes.operations.restart_connector import RestartConnectorOperation
+lazy from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
+lazy from ktui.adapters.changes.operations.resume_balance import ResumeBalanceOperation
+lazy from ktui.adapters.changes.operations.resume_connector import ResumeConnectorOperation
+lazy from ktui.adapters.changes.operations.send_back import SendBackOperation
+lazy from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
+lazy from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsetsOperation
+lazy from ktui.adapters.changes.operations.set_log_level import SetLogLevelOperation
+lazy from ktui.adapters.changes.operations.set_quota import SetQuotaOperation
+lazy from ktui.adapters.changes.operations.set_user import SetUserOperation
+lazy from ktui.adapters.changes.operations.stop_connector import StopConnectorOperation
+lazy from ktui.adapters.changes.operations.unregister_broker import UnregisterBrokerOperation
 
-_CLASSES: Final = {
-    "create-topic": "create_topic.CreateTopicOperation",
-    "delete-topic": "delete_topic.DeleteTopicOperation",
-    "delete-topics": "delete_topics.DeleteTopicsOperation",
-    "restore-topic": "restore_topic.RestoreTopicOperation",
-    "produce": "produce.ProduceOperation",
-    "send-back": "send_back.SendBackOperation",
-    "add-partitions": "add_partitions.AddPartitionsOperation",
-    "alter-config": "alter_config.AlterConfigOperation",
-    "alter-configs": "alter_configs.AlterConfigsOperation",
-    "delete-records": "delete_records.DeleteRecordsOperation",
-    "elect-leaders": "elect_leaders.ElectLeadersOperation",
-    "elect-unclean": "elect_unclean.ElectUncleanOperation",
-    "reassign": "reassign.ReassignOperation",
-    "cancel-reassignment": "cancel_reassignment.CancelReassignmentOperation",
-    "clear-throttle": "clear_throttle.ClearThrottleOperation",
-    "balance-disks": "balance.BalanceDisksOperation",
-    "resume-balance": "resume_balance.ResumeBalanceOperation",
-    "cancel-balance": "cancel_balance.CancelBalanceOperation",
-    "unregister-broker": "unregister_broker.UnregisterBrokerOperation",
-    "add-voter": "add_voter.AddVoterOperation",
-    "remove-voter": "remove_voter.RemoveVoterOperation",
-    "set-log-level": "set_log_level.SetLogLevelOperation",
-    "finalize-upgrade": "finalize_upgrade.FinalizeUpgradeOperation",
-    "reset-offsets": "reset_offsets.ResetOffsetsOperation",
-    "delete-group": "delete_group.DeleteGroupOperation",
-    "delete-groups": "delete_groups.DeleteGroupsOperation",
-    "delete-group-offsets": "delete_group_offsets.DeleteGroupOffsetsOperation",
-    "abort-transaction": "abort_transaction.AbortTransactionOperation",
-    "fence-producer": "fence_producer.FenceProducerOperation",
-    "create-acls": "create_acls.CreateAclsOperation",
-    "delete-acls": "delete_acls.DeleteAclsOperation",
-    "set-quota": "set_quota.SetQuotaOperation",
-    "delete-quota": "delete_quota.DeleteQuotaOperation",
-    "set-user": "set_user.SetUserOperation",
-    "delete-user": "delete_user.DeleteUserOperation",
-    "register-schema": "register_schema.RegisterSchemaOperation",
-    "set-compatibility": "set_compatibility.SetCompatibilityOperation",
-    "delete-schema": "delete_schema.DeleteSchemaOperation",
-    "restart-connector": "restart_connector.RestartConnectorOperation",
-    "pause-connector": "pause_connector.PauseConnectorOperation",
-    "resume-connector": "resume_connector.ResumeConnectorOperation",
-    "stop-connector": "stop_connector.StopConnectorOperation",
-    "delete-connector": "delete_connector.DeleteConnectorOperation",
-    "create-connector": "create_connector.CreateConnectorOperation",
-    "edit-connector": "edit_connector.EditConnectorOperation",
-    "set-connector-offsets": "set_connector_offsets.SetConnectorOffsetsOperation",
-    "reset-connector-offsets": "reset_connector_offsets.ResetConnectorOffsetsOperation",
+type _Loader = Callable[[], type[Operation[Any]]]
+
+_CLASSES: Final[Mapping[str, _Loader]] = {
+    "create-topic": lambda: CreateTopicOperation,
+    "delete-topic": lambda: DeleteTopicOperation,
+    "delete-topics": lambda: DeleteTopicsOperation,
+    "restore-topic": lambda: RestoreTopicOperation,
+    "produce": lambda: ProduceOperation,
+    "send-back": lambda: SendBackOperation,
+    "add-partitions": lambda: AddPartitionsOperation,
+    "alter-config": lambda: AlterConfigOperation,
+    "alter-configs": lambda: AlterConfigsOperation,
+    "delete-records": lambda: DeleteRecordsOperation,
+    "elect-leaders": lambda: ElectLeadersOperation,
+    "elect-unclean": lambda: ElectUncleanOperation,
+    "reassign": lambda: ReassignOperation,
+    "cancel-reassignment": lambda: CancelReassignmentOperation,
+    "clear-throttle": lambda: ClearThrottleOperation,
+    "balance-disks": lambda: BalanceDisksOperation,
+    "resume-balance": lambda: ResumeBalanceOperation,
+    "cancel-balance": lambda: CancelBalanceOperation,
+    "unregister-broker": lambda: UnregisterBrokerOperation,
+    "add-voter": lambda: AddVoterOperation,
+    "remove-voter": lambda: RemoveVoterOperation,
+    "set-log-level": lambda: SetLogLevelOperation,
+    "finalize-upgrade": lambda: FinalizeUpgradeOperation,
+    "reset-offsets": lambda: ResetOffsetsOperation,
+    "delete-group": lambda: DeleteGroupOperation,
+    "delete-groups": lambda: DeleteGroupsOperation,
+    "delete-group-offsets": lambda: DeleteGroupOffsetsOperation,
+    "abort-transaction": lambda: AbortTransactionOperation,
+    "fence-producer": lambda: FenceProducerOperation,
+    "create-acls": lambda: CreateAclsOperation,
+    "delete-acls": lambda: DeleteAclsOperation,
+    "set-quota": lambda: SetQuotaOperation,
+    "delete-quota": lambda: DeleteQuotaOperation,
+    "set-user": lambda: SetUserOperation,
+    "delete-user": lambda: DeleteUserOperation,
+    "register-schema": lambda: RegisterSchemaOperation,
+    "set-compatibility": lambda: SetCompatibilityOperation,
+    "delete-schema": lambda: DeleteSchemaOperation,
+    "restart-connector": lambda: RestartConnectorOperation,
+    "pause-connector": lambda: PauseConnectorOperation,
+    "resume-connector": lambda: ResumeConnectorOperation,
+    "stop-connector": lambda: StopConnectorOperation,
+    "delete-connector": lambda: DeleteConnectorOperation,
+    "create-connector": lambda: CreateConnectorOperation,
+    "edit-connector": lambda: EditConnectorOperation,
+    "set-connector-offsets": lambda: SetConnectorOffsetsOperation,
+    "reset-connector-offsets": lambda: ResetConnectorOffsetsOperation,
 }
-"""The module in `operations/` and the class of each operation. The class for the change `X` is `XOperation`."""
-_NAMES_BY_CLASS: Final = {path.partition(".")[2]: name for name, path in _CLASSES.items()}
-_INSTANCES: Final[dict[str, Operation[Any]]] = {}
+"""The class of each operation, which is named after its change: `delete-topic` applies a `DeleteTopic`."""
+_INSTANCES: Final[dict[_Loader, Operation[Any]]] = {}
 
 
 class _LazyOperations(UserDict[str, Any]):
-    """The operations by name. A value that is the path of a class stands for its single instance."""
+    """The operations by name. A value that is a loader stands for the single instance of its class."""
 
     def __getitem__(self, name: str) -> Operation[Any]:
-        entry: Operation[Any] | str = self.data[name]
-        if not isinstance(entry, str):
+        entry: Operation[Any] | _Loader = self.data[name]
+        if isinstance(entry, Operation):
             return entry
         if entry not in _INSTANCES:
-            module, _, class_name = entry.partition(".")
-            create = getattr(import_module(f"ktui.adapters.changes.operations.{module}"), class_name)
-            _INSTANCES.setdefault(entry, create())  # Another thread may have been faster.
+            _INSTANCES.setdefault(entry, entry()())  # Another thread may have been faster.
         return _INSTANCES[entry]
 
 
@@ -86,7 +133,12 @@ OPERATIONS_BY_NAME: Final[Mapping[str, Operation[Any]]] = _LazyOperations(_CLASS
 
 def operation_for(change: Change) -> Operation[Any]:
     """Return the operation that handles this type of change. Raises KeyError if none does."""
-    operation = OPERATIONS_BY_NAME[_NAMES_BY_CLASS[f"{type(change).__name__}Operation"]]
+    operation = OPERATIONS_BY_NAME[_operation_name(type(change).__name__)]
     if operation.change is not type(change):
         raise KeyError(type(change))
     return operation
+
+
+@cache
+def _operation_name(class_name: str) -> str:
+    return re.sub(r"\B(?=[A-Z])", "-", class_name).lower()

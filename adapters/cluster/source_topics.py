@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
-from types import MappingProxyType
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.broker_shares import update_broker_shares
@@ -32,7 +31,7 @@ from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, Topi
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.frozen import mutable
 
-_NONE_ADDING: Final[Mapping[str, AddingReplicas]] = MappingProxyType({})
+_NONE_ADDING: Final[Mapping[str, AddingReplicas]] = frozendict()
 _BATCH_PARTITIONS: Final = 5_000
 """The number of partitions compared in one batch, during which other threads have to wait."""
 

@@ -28,7 +28,7 @@ COMPARISONS: Final[dict[str, Callable[[Any, Any], bool]]] = {
     ">=": operator.ge,
 }
 """The function for each comparison operator. `!=` is evaluated as the negation of `==`."""
-ABSENT: Final = object()
+ABSENT: Final = sentinel("ABSENT")
 """The sentinel for a path that matches nothing. It compares equal to null and to nothing else."""
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
-from types import MappingProxyType
 from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
@@ -49,7 +48,7 @@ _SMALL_FOOTPRINT: Final = {
     "group.initial.rebalance.delay.ms": 0,
     "auto.create.topics.enable": "false",
 }
-_NO_PASSWORDS: Final[Mapping[str, str]] = MappingProxyType({})
+_NO_PASSWORDS: Final[Mapping[str, str]] = frozendict()
 _SMALL_FOOTPRINT_KRAFT: Final = {
     "group.coordinator.threads": 1,
     "share.coordinator.state.topic.num.partitions": 1,

@@ -4,18 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 
-NEWEST: Final[Mapping[SandboxMode, str]] = MappingProxyType(
+NEWEST: Final[Mapping[SandboxMode, str]] = frozendict(
     {SandboxMode.KRAFT: "4.4.0", SandboxMode.ZOOKEEPER: "3.9.2"}
 )
 """The default version for each mode. 3.9 is the last version that supports ZooKeeper."""
 
-VERSIONS: Final[Mapping[str, tuple[SandboxMode, ...]]] = MappingProxyType({
+VERSIONS: Final[Mapping[str, tuple[SandboxMode, ...]]] = frozendict({
     "2.4.1": (SandboxMode.ZOOKEEPER,),
     "2.8.2": (SandboxMode.ZOOKEEPER,),
     "3.3.2": (SandboxMode.KRAFT, SandboxMode.ZOOKEEPER),

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
 from enum import StrEnum
 from pathlib import Path
-from types import MappingProxyType
 from typing import Final
 
 from ktui.frozen import frozen
@@ -81,7 +79,7 @@ class SandboxSpec:
     brokers: int = DEFAULT_BROKERS
     controllers: int | None = None
     """The number of KRaft controllers or ZooKeeper servers. None means three controllers or one ZooKeeper server."""
-    properties: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
+    properties: Mapping[str, str] = frozendict()
     """The server properties that override the defaults for brokers and KRaft controllers."""
     security: SandboxSecurity = SandboxSecurity.PLAINTEXT
     kafka_version: str | None = None
@@ -90,9 +88,9 @@ class SandboxSpec:
     """The number of Connect workers, which run sample connectors. Existing workers are never removed."""
     is_combined: bool = False
     """Whether the first brokers also act as the KRaft controllers, in the same processes."""
-    broker_properties: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
+    broker_properties: Mapping[str, str] = frozendict()
     """The server properties of brokers only, including combined nodes. They override `properties`."""
-    controller_properties: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
+    controller_properties: Mapping[str, str] = frozendict()
     """The server properties of KRaft controllers only, including combined nodes. They override `properties`."""
     release_version: str | None = None
     """The release whose feature levels new KRaft storage is formatted with. None means the Kafka version's own."""

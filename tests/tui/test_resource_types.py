@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import ast
 from functools import cache
-from importlib import import_module
 from pathlib import Path
 
 import pytest
 
-from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, Command
+from ktui.tui.actions.commands import BY_NAME, BY_WORD
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.resource_types import KINDS, resolve_command
 from ktui.tui.resources import FILES
@@ -105,11 +104,3 @@ def test_grant_command_runs_the_same_operation_as_the_add_acl_command() -> None:
 def test_resource_type_names_are_unique() -> None:
     assert len({kind.name for kind in KINDS}) == len(KINDS)
     assert {SelectedGroup.kind, SelectedConnector.kind, SelectedAcl.kind} <= {kind.name for kind in KINDS}
-
-
-@pytest.mark.parametrize(
-    "command", [command for command in COMMANDS if command.opens], ids=lambda each: each.name
-)
-def test_every_command_that_opens_a_dialog_refers_to_an_existing_function(command: Command) -> None:
-    module, _, name = command.opens.rpartition(".")
-    assert callable(getattr(import_module(f"ktui.tui.{module}"), name))

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import KW_ONLY
 from enum import StrEnum
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
 
@@ -13,6 +13,9 @@ if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.tui.actions.page_stack import Location
     from ktui.tui.actions.selection import Selection, SelectionSource
+
+type DialogOpener = Callable[[Any, Selection], Awaitable[None]]
+"""A function that opens a dialog on the application, for a selection."""
 
 
 class CommandError(Exception):
@@ -99,9 +102,9 @@ class Command:
     argument: Argument = NO_ARGUMENT
     operation: str = ""
     """The name of the cluster operation in `adapters.changes.registry`, if the command makes a change."""
-    opens: str = ""
-    """The dotted path, below `ktui.tui`, of the function that opens the dialog. If empty, a form is built from
-    the operation's fields.
+    opens: Callable[[], DialogOpener] | None = None
+    """Returns the function that opens the dialog, from a lazy import. Without it, a form is built from the
+    operation's fields.
     """
     specializes: str = ""
     """The generic command whose key runs this command when a resource of this type is selected."""
@@ -133,7 +136,7 @@ class Command:
     """Whether the command reads or writes files that the user names, which the web view must not allow."""
     in_demo: bool = False
     """Whether the demo has a sample for the command, although other replays have none."""
-    opens_in_demo: str = ""
+    opens_in_demo: Callable[[], DialogOpener] | None = None
     """The function that replaces `opens` in the demo, and shows the change up to its last step."""
 
     @property

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.command import FILTER, NO_ARGUMENT, Argument, Command, HelpGroup
@@ -25,9 +25,9 @@ class Screen(NamedTuple):
 
     name: str
     """The identifier of the screen, which also opens it on the command line unless it has a `word`."""
-    view: str
-    """The dotted path of the view class below `ktui.tui.views`. The first frame loads one view, and the others
-    load in the background.
+    view: Callable[[], type[Any]]
+    """Returns the view class, from a lazy import. The first frame loads one view, and the others load in the
+    background.
     """
     key: str
     help: str
@@ -42,8 +42,8 @@ class Screen(NamedTuple):
     words: tuple[str, ...] = ()
     argument: Argument = NO_ARGUMENT
     in_replay: bool | None = None
-    choice: str = ""
-    """The picker view to show until a subject is chosen."""
+    choice: Callable[[], type[Any]] | None = None
+    """Returns the picker view to show until a subject is chosen."""
     under: str = ""
     """The numbered screen whose tab this screen belongs to."""
     problems: tuple[ProblemKind, ...] = ()

@@ -5,29 +5,35 @@ Everything else is imported on first use. Each part takes a few hundredths of a 
 
 from __future__ import annotations
 
-import importlib
 import threading
+from collections.abc import Callable
 from typing import Final
 
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.tui.actions.screens import BY_NAME, NUMBERED
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.adapters.authentication import client_properties
+lazy from ktui.adapters.records.matching import matcher
+lazy from ktui.adapters.records.reading import start
+lazy from ktui.tui.application import help as console_help
+lazy from ktui.tui.dialogs import opening, quitting
 
-MODULES: Final = (
-    *dict.fromkeys(
-        f"ktui.tui.views.{view.rpartition('.')[0]}"
+_LOADERS: Final[tuple[Callable[[], object], ...]] = (
+    *(
+        load
         for screen in (*NUMBERED, BY_NAME[ScreenName.TOPIC])
-        for view in (screen.view, screen.choice)
-        if view
+        for load in (screen.view, screen.choice)
+        if load
     ),
-    "ktui.tui.dialogs.quitting",
-    "ktui.tui.application.help",
-    "ktui.tui.dialogs.opening",
+    lambda: quitting,
+    lambda: console_help,
+    lambda: opening,
     # The first tail needs these.
-    "ktui.adapters.authentication.client_properties",
-    "ktui.adapters.records.matching.matcher",
-    "ktui.adapters.records.reading.start",
+    lambda: client_properties,
+    lambda: matcher,
+    lambda: start,
 )
+"""Each of these resolves a lazy import."""
 
 
 def preload_screens(screen: ScreenPriority) -> None:
@@ -40,5 +46,5 @@ def preload_screens(screen: ScreenPriority) -> None:
 
 def _import_modules(screen: ScreenPriority) -> None:
     """Import each module to preload, giving way to the UI between imports."""
-    for name in screen.iterate(MODULES):
-        importlib.import_module(name)
+    for load in screen.iterate(_LOADERS):
+        load()

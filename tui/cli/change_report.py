@@ -9,6 +9,7 @@ from contextlib import ExitStack, contextmanager, redirect_stdout
 from typing import TYPE_CHECKING, Any
 
 from ktui.adapters.changes.observer import OBSERVER, failure_of, is_unapplied
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.tui.cli.ending import ON_END
 from ktui.tui.cli.exits import print_note
@@ -88,17 +89,19 @@ def current_report() -> ChangeReport:
 def _effect(plan: ChangePlan, state: str) -> str:
     """Return the outcome's state, or "unknown" if a change that is done may have had no effect."""
 
-    return "unknown" if state == "done" and plan.operation.may_change_nothing(plan.change) else state
+    return (
+        "unknown" if state == "done" and operation_for(plan.change).may_change_nothing(plan.change) else state
+    )
 
 
 def _plan_document(plan: ChangePlan) -> dict[str, object]:
     from ktui.adapters.changes.harms import harm_documents
 
     return {
-        "operation": plan.operation.name,
+        "operation": operation_for(plan.change).name,
         "subject": {"kind": plan.subject.kind.value, "names": plan.subject.names},
         "cluster_id": plan.cluster_id,
-        "parameters": dict(plan.operation.parameters(plan, plan.change)),
+        "parameters": dict(operation_for(plan.change).parameters(plan, plan.change)),
         "has_effect": not plan.changes_nothing,
         "facts": plan.facts,
         "warnings": (*plan.profile_notices, *plan.warnings),

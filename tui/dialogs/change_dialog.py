@@ -170,7 +170,7 @@ class ChangeDialog(ConfirmName):
 
     async def _validate(self, cluster: LiveCluster, plan: ChangePlan) -> None:
         """Spare the user from confirming what Kafka rejects, unless that spends the quota that the change needs."""
-        if not plan.refusals and not plan.operation.spends_quota:
+        if not plan.refusals and not operation_for(plan.change).spends_quota:
             await validate_if_possible(cluster.operator, plan)
 
     async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
@@ -234,7 +234,9 @@ class ChangeDialog(ConfirmName):
             outcome = await run_on_feed(self._state.feed, lambda cluster: self._send(cluster, plan))
             self.is_done = outcome.is_done
             self._state.changes_done += outcome.is_done
-            advice = plan.operation.advice_after_wait if outcome.is_done and self._has_waited else ""
+            advice = (
+                operation_for(plan.change).advice_after_wait if outcome.is_done and self._has_waited else ""
+            )
             self._show_outcome(
                 (*outcome_lines(outcome), *((line(advice),) if advice else ())),
                 succeeded=is_successful(outcome),

@@ -40,7 +40,9 @@ def plan_lines(
 
 def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, width: int) -> Iterator[Line]:
     """Yield the lines of a plan, putting the warnings before the facts if there are many facts."""
-    yield target_line(plan.operation.heading(plan.change) or plan.subject.text, cluster, environment)
+    yield target_line(
+        operation_for(plan.change).heading(plan.change) or plan.subject.text, cluster, environment
+    )
     yield from objection_lines(plan)
     facts = [line(_console_text(fact, plan)) for fact in plan.facts]
     warnings = list(warning_lines(plan))
@@ -54,7 +56,7 @@ def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, wi
 
 def _console_text(text: str, plan: ChangePlan) -> str:
     """Sanitise a sentence of a plan. Its advice names the fields of the form instead of options."""
-    return safe(with_field_names(text, plan.operation.advised_fields))
+    return safe(with_field_names(text, operation_for(plan.change).advised_fields))
 
 
 def warning_lines(plan: ChangePlan) -> Iterator[Line]:

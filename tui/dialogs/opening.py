@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
-from importlib import import_module
 from typing import Any
 
 from ktui.adapters.changes.batch import batch_or_single
@@ -59,9 +58,8 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
         app.refuse(NOT_IN_DEMO)
         return
     if opens:
-        module, _, name = opens.rpartition(".")
         try:
-            await getattr(import_module(f"ktui.tui.{module}"), name)(app, chosen)
+            await opens()(app, chosen)
         except AdapterError as error:
             app.refuse(str(error))
         return

@@ -13,6 +13,14 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection, SelectionSource
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.views.brokers.settings_view import BrokerSettingsView
+lazy from ktui.tui.views.brokers.view import BrokersView
+lazy from ktui.tui.views.latency.view import LatencyView
+lazy from ktui.tui.views.partitions.placed import PlacedPartitionsView
+lazy from ktui.tui.views.partitions.view import BrokerPartitionsView
+lazy from ktui.tui.views.quorum.view import QuorumView
+lazy from ktui.tui.views.safe_to_stop.view import SafeToStopView
+lazy from ktui.tui.views.upgrades.view import UpgradeView
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
@@ -134,36 +142,36 @@ _OPEN_BROKER: Final = CommandLocation("brokers", "Open a broker")
 RESOURCE_TYPE: Final = ResourceType(
     "broker",
     (
-        Screen("brokers", "brokers.view.BrokersView", "2", "list brokers, their state and disk usage",
+        Screen("brokers", lambda: BrokersView, "2", "list brokers, their state and disk usage",
                ("brokers", "sizes"), tab=("Brokers",), problems=_PROBLEMS,
                keywords="nodes, servers, hosts, disk, disk usage, disk space, disk full, storage, capacity, log dirs, "
                "log directories, racks, fenced, broker down, broker config, listeners, leader skew, versions, "
                "rack awareness, broker.rack, free disk space, kafka version, partition skew"),
-        Screen("quorum", "quorum.view.QuorumView", "9", "show the controller quorum", ("controller",),
+        Screen("quorum", lambda: QuorumView, "9", "show the controller quorum", ("controller",),
                words=("controllers",), tab=("Quorum",), problems=_QUORUM_PROBLEMS,
                keywords="active controller, who is the controller, "
                "kraft, raft, zookeeper, zk, ensemble, voters, observers, metadata quorum, "
                "metadata log, epoch, migration, quorum status, quorum lag, controller election, controller broker"),
-        Screen("broker", "partitions.view.BrokerPartitionsView", "", "show the partitions on one broker",
+        Screen("broker", lambda: BrokerPartitionsView, "", "show the partitions on one broker",
                ("brokers", "topics"),
                argument=BROKER, under="brokers", keywords="describe broker, broker details"),
-        Screen("safe-to-stop", "safe_to_stop.view.SafeToStopView", "B", "check whether a broker is safe to stop",
+        Screen("safe-to-stop", lambda: SafeToStopView, "B", "check whether a broker is safe to stop",
                ("brokers", "topics", "topic-settings", "controller"), title="safe to stop", short="safe to stop",
                argument=NODES, in_replay=False, under="brokers", leads=_safe_to_stop_location,
                keywords="rolling restart, rolling upgrade, restart broker, stop broker, shutdown, shut down, reboot, "
                "maintenance, upgrade, patch, bounce, roll, ok to stop"),
-        Screen("latency", "latency.view.LatencyView", "", "find out which broker is slow, and why", ("brokers",),
+        Screen("latency", lambda: LatencyView, "", "find out which broker is slow, and why", ("brokers",),
                under="brokers",
                keywords="slow broker, kafka is slow, response time, request latency, produce latency, request queue, "
                "handler idle, gc pauses, jmx"),
-        Screen("upgrade", "upgrades.view.UpgradeView", "", "check readiness for KRaft or a new release",
+        Screen("upgrade", lambda: UpgradeView, "", "check readiness for KRaft or a new release",
                ("brokers", "topics", "upgrade"), argument=Argument("[VERSION]"), in_replay=False, under="brokers",
                problems=(ProblemKind.UPGRADE_NOT_FINALIZED,),
                keywords="upgrade check, migrate to kraft, kraft migration, zookeeper migration, kafka 4, finalize, "
                "metadata.version, feature levels, inter.broker.protocol.version"),
-        Screen("broker-settings", "brokers.settings_view.BrokerSettingsView", "", "", ("broker-settings",),
+        Screen("broker-settings", lambda: BrokerSettingsView, "", "", ("broker-settings",),
                short="configs", under="brokers"),
-        Screen("placement", "partitions.placed.PlacedPartitionsView", "", "", ("brokers", "topics"),
+        Screen("placement", lambda: PlacedPartitionsView, "", "", ("brokers", "topics"),
                under="brokers"),
     ),
     (

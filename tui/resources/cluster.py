@@ -11,6 +11,9 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource
 from ktui.tui.resources.topics import TOPICS_FILTER
+lazy from ktui.tui.views.events.view import EventsView
+lazy from ktui.tui.views.overview.view import OverviewView
+lazy from ktui.tui.views.problems.view import ProblemsView
 
 if TYPE_CHECKING:
     from ktui.tui.actions.required_permissions import DataAccess
@@ -41,11 +44,11 @@ def _read_access() -> tuple[DataAccess, ...]:
 RESOURCE_TYPE: Final = ResourceType(
     "cluster",
     (
-        Screen("overview", "overview.view.OverviewView", "1", "show cluster health and throughput",
+        Screen("overview", lambda: OverviewView, "1", "show cluster health and throughput",
                ("brokers", "topics", "controller"), tab=("Overview",),
                keywords="home, dashboard, summary, status, health, cluster health, cluster info, cluster id, pulse, "
                "health check, cluster throughput"),
-        Screen("problems", "problems.view.ProblemsView", "5", "list current problems, most severe first",
+        Screen("problems", lambda: ProblemsView, "5", "list current problems, most severe first",
                ("topics", "topic-settings", "sizes", "moves"), words=("urp",), argument=TOPICS_FILTER,
                tab=("Problems",),
                keywords="alerts, issues, errors, warnings, incidents, unhealthy, outage, under-replicated partitions, "
@@ -53,7 +56,7 @@ RESOURCE_TYPE: Final = ResourceType(
                "at min isr, certificate expiry, "
                "log directory offline, failed disk, jbod, no leader, leader not available, not enough replicas, "
                "certificate expires, partitions without leader"),
-        Screen("events", "events.view.EventsView", "7", "list broker, leader and ISR changes", ("topics",),
+        Screen("events", lambda: EventsView, "7", "list broker, leader and ISR changes", ("topics",),
                argument=TOPICS_FILTER, tab=("Events",),
                keywords="timeline, log, activity, what happened, leader changes, isr shrink, isr expand, flapping, "
                "unclean election, failover, isr changes, isr expansion, controller changes"),

@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.problems.model import ProblemKind
 from ktui.frozen import frozen
-from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, DialogOpener, HelpGroup
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.views.connectors import changes
+lazy from ktui.tui.views.connectors.connector_view import ConnectorView
+lazy from ktui.tui.views.connectors.view import ConnectorListView
 
 if TYPE_CHECKING:
     from ktui.adapters.live.state_publisher import ClusterState
@@ -98,11 +101,17 @@ _SELECT: Final = CommandLocation("connectors", "Select a connector")
 
 
 def _connector_command(
-    name: str, help_text: str, *, specializes: str = "", keywords: str = "", where: CommandLocation = _SELECT
+    name: str,
+    opens: Callable[[], DialogOpener],
+    help_text: str,
+    *,
+    specializes: str = "",
+    keywords: str = "",
+    where: CommandLocation = _SELECT,
 ) -> Command:
-    """Create a change command for the selected connector. The operation and dialog function are derived from `name`."""
+    """Create a change command for the selected connector, whose operation has the same name."""
     return Command(name, "", name.replace("-", " "), help_text, HelpGroup.CHANGING, aliases=(name,), operation=name,
-                   opens=f"views.connectors.changes.{name.partition('-')[0]}", specializes=specializes, is_local=True,
+                   opens=opens, specializes=specializes, is_local=True,
                    where=where, keywords=keywords, makes_new=name == "create-connector",
                    accepts_marks=name not in ("create-connector", "edit-connector"))  # fmt: skip
 
@@ -110,13 +119,13 @@ def _connector_command(
 RESOURCE_TYPE: Final = ResourceType(
     "connector",
     (
-        Screen("connectors", "connectors.view.ConnectorListView", "0", "list connectors and failed tasks",
+        Screen("connectors", lambda: ConnectorListView, "0", "list connectors and failed tasks",
                ("connectors",), argument=FILTER, tab=("Connectors",),
                problems=(ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED),
                is_useful=_is_connect_configured, is_recorded=_is_connect_configured,
                keywords="kafka connect, connect, tasks, failed tasks, workers, sinks, sources, debezium, mirrormaker, "
                "connector status, task status"),
-        Screen("connector", "connectors.connector_view.ConnectorView", "",
+        Screen("connector", lambda: ConnectorView, "",
                "show a connector's tasks, errors and offsets", ("connectors",), argument=CONNECTOR, under="connectors",
                is_recorded=_is_connect_configured, keywords="describe connector, stack trace, connector offsets"),
     ),
@@ -124,16 +133,20 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("related", "C", "connector", "go to the related connector or group", HelpGroup.MOVING,
                 aliases=("related",), destination=related_location, where=CommandLocation("connectors", "Select a sink "
                 "connector")),
-        replace(_connector_command("restart-connector", "restart a failed connector or its tasks"),
-                keys="A", aliases=("restart-connector", "restart"), is_remedy=True, skips_plan=True),
-        replace(_connector_command("pause-connector", "pause the selected connector"), skips_plan=True),
-        replace(_connector_command("resume-connector", "resume the selected connector"), skips_plan=True),
-        _connector_command("stop-connector", "stop the connector and shut down its tasks"),
-        _connector_command("edit-connector", "edit the connector's config", specializes="edit-config",
-                           keywords="connector config, reconfigure connector"),
-        _connector_command("create-connector", "create a connector", where=CommandLocation("connectors"),
-                           keywords="deploy connector"),
-        _connector_command("delete-connector", "delete the selected connector", specializes="delete"),
+        replace(
+            _connector_command("restart-connector", lambda: changes.restart, "restart a failed connector or its tasks"),
+            keys="A", aliases=("restart-connector", "restart"), is_remedy=True, skips_plan=True),
+        replace(_connector_command("pause-connector", lambda: changes.pause, "pause the selected connector"),
+                skips_plan=True),
+        replace(_connector_command("resume-connector", lambda: changes.resume, "resume the selected connector"),
+                skips_plan=True),
+        _connector_command("stop-connector", lambda: changes.stop, "stop the connector and shut down its tasks"),
+        _connector_command("edit-connector", lambda: changes.edit, "edit the connector's config",
+                           specializes="edit-config", keywords="connector config, reconfigure connector"),
+        _connector_command("create-connector", lambda: changes.create, "create a connector",
+                           where=CommandLocation("connectors"), keywords="deploy connector"),
+        _connector_command("delete-connector", lambda: changes.delete, "delete the selected connector",
+                           specializes="delete"),
     ),
     _read_access,
     page=ScreenName.CONNECTOR,

@@ -12,6 +12,9 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.topics import complete_topic_name
+lazy from ktui.tui.views.dlq import changes
+lazy from ktui.tui.views.dlq.choice import DeadLetterTopics
+lazy from ktui.tui.views.dlq.view import DeadLettersView
 
 if TYPE_CHECKING:
     from ktui.tui.actions.required_permissions import DataAccess
@@ -63,15 +66,15 @@ def _read_access() -> tuple[DataAccess, ...]:
 RESOURCE_TYPE: Final = ResourceType(
     "dead letter",
     (
-        Screen(SCREEN, "dlq.view.DeadLettersView", "Q", "group dead-letter records by cause",
+        Screen(SCREEN, lambda: DeadLettersView, "Q", "group dead-letter records by cause",
                ("dead-letters",), title="dead letters", short="causes", words=("dead-letters",),
                argument=Argument("[TOPIC]", names=complete_topic_name), in_replay=False,
-               choice="dlq.choice.DeadLetterTopics", under="topics", leads=_dead_letters_location,
+               choice=lambda: DeadLetterTopics, under="topics", leads=_dead_letters_location,
                keywords="dlt, dead-letter queue, dead-letter topic, failed records, error topic, inspect dlq"),
     ),
     (
         Command("send-back", "K", "send back", "send dead letters back to the source topic", HelpGroup.CHANGING,
-                aliases=("send-back",), operation="send-back", opens="views.dlq.changes.send_back",
+                aliases=("send-back",), operation="send-back", opens=lambda: changes.send_back,
                 is_local=True, where=CommandLocation(SCREEN, "Open a dead-letter topic and select a cause"),
                 keywords="redrive, requeue, replay dlq, retry dlq, reprocess dead letters, retry failed records, "
                 "reprocess dlq, replay dead letters", accepts_marks=True),

@@ -14,6 +14,11 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection, SelectionSource
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.views.causes.view import CausesView
+lazy from ktui.tui.views.group_history.view import GroupHistoryView
+lazy from ktui.tui.views.groups import changes
+lazy from ktui.tui.views.groups.group_view import GroupView
+lazy from ktui.tui.views.groups.view import GroupListView
 
 if TYPE_CHECKING:
     from ktui.adapters.live.state_publisher import ClusterState
@@ -95,19 +100,19 @@ _SELECT: Final = CommandLocation("groups", "Select a consumer group")
 RESOURCE_TYPE: Final = ResourceType(
     "group",
     (
-        Screen("groups", "groups.view.GroupListView", "6", "list consumer groups and their lag", ("groups",),
+        Screen("groups", lambda: GroupListView, "6", "list consumer groups and their lag", ("groups",),
                words=("lag",), argument=FILTER, tab=("Groups",), problems=_PROBLEMS,
                is_recorded=_has_group_data,
                keywords="consumer lag, consumer groups, consumers, cg, backlog, time lag, lagging, behind, offsets, "
                "share groups, streams groups, subscribers, group state, empty groups, inactive groups, catch-up time"),
-        Screen("group", "groups.group_view.GroupView", "", "show a group's offsets, lag and members",
+        Screen("group", lambda: GroupView, "", "show a group's offsets, lag and members",
                ("lag", "group-configs"), argument=GROUP, under="groups", is_recorded=_has_group_data,
                keywords="describe group, describe consumer group, members, committed offsets, partition assignment, "
                "coordinator, consumer offsets, current offset, lag per partition, assigned partitions, consumer host, "
                "client id"),
-        Screen("why", "causes.view.CausesView", "", "diagnose the lag of a group by name", ("causes",),
+        Screen("why", lambda: CausesView, "", "diagnose the lag of a group by name", ("causes",),
                title="lag causes", short="lag causes", argument=GROUP, in_replay=False, under="groups", in_demo=True),
-        Screen("group-history", "group_history.view.GroupHistoryView", "", "show a group's past lag and rebalances",
+        Screen("group-history", lambda: GroupHistoryView, "", "show a group's past lag and rebalances",
                ("past",), title="group history", short="history", argument=GROUP, in_replay=False, under="groups",
                keywords="rebalances, consumer rebalance, rebalance storm, lag history, lag chart, frequent rebalances, "
                "lag over time, lag spike"),
@@ -120,7 +125,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 "lag growing, lag increasing, falling behind, not consuming, hot key"),
         Command("reset-offsets", "R", "reset offsets", "reset the group's offsets", HelpGroup.CHANGING,
                 aliases=("reset-offsets", "reset"), argument=GROUP, operation="reset-offsets",
-                opens="views.groups.changes.prompt_reset_offsets", is_local=True, where=_SELECT,
+                opens=lambda: changes.prompt_reset_offsets, is_local=True, where=_SELECT,
                 keywords="set offsets, reset consumer group, rewind, skip record, shift offsets, fast forward, "
                 "reprocess, reconsume, to earliest, to latest, to datetime, import offsets, reset to timestamp, "
                 "change offsets, seek consumer group, skip poison pill, skip bad record, skip backlog, replay topic, "
@@ -129,7 +134,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 aliases=("delete-group",), argument=GROUP, operation="delete-group", specializes="delete",
                 is_local=True, where=_SELECT, keywords="delete consumer group",
                 accepts_marks=True,
-                opens="views.groups.changes.prompt_delete_groups"),
+                opens=lambda: changes.prompt_delete_groups),
         Command("delete-offsets", "D", "delete offsets", "delete the group's offsets for one topic", HelpGroup.CHANGING,
                 aliases=("delete-offsets",), operation="delete-group-offsets", is_local=True, needs_selection=True,
                 where=CommandLocation("groups", "Open a consumer group and select a topic"), keywords="unsubscribe"),

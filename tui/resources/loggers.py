@@ -14,6 +14,8 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.brokers import BROKER, SelectedBroker
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.views.log_levels import changes
+lazy from ktui.tui.views.log_levels.view import LogLevelsView
 
 if TYPE_CHECKING:
     from ktui.tui.actions.required_permissions import DataAccess
@@ -57,14 +59,14 @@ def _read_access() -> tuple[DataAccess, ...]:
 RESOURCE_TYPE: Final = ResourceType(
     "logger",
     (
-        Screen("log-levels", "log_levels.view.LogLevelsView", "V", "show a broker's log levels", ("log-levels",),
+        Screen("log-levels", lambda: LogLevelsView, "V", "show a broker's log levels", ("log-levels",),
                title="log levels", short="log levels", argument=BROKER, in_replay=False, under="brokers",
                leads=_log_levels_location,
                keywords="loggers, broker loggers, log4j, logging, debug logging, verbosity"),
     ),
     (
         Command("set-log-level", "", "set log level", "change the selected logger's level", HelpGroup.CHANGING,
-                aliases=("set-log-level",), operation="set-log-level", opens="views.log_levels.changes.set_level",
+                aliases=("set-log-level",), operation="set-log-level", opens=lambda: changes.set_level,
                 specializes="edit-config", is_local=True, needs_selection=True, accepts_marks=True,
                 where=CommandLocation("brokers", "Open a broker's log levels")),
     ),

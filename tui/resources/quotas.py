@@ -10,6 +10,7 @@ from ktui.tui.actions.command import FILTER, Command, CommandLocation, HelpGroup
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource
+lazy from ktui.tui.views.quotas.view import QuotasView
 
 if TYPE_CHECKING:
     from ktui.adapters.acls.model import Quota
@@ -71,7 +72,7 @@ _SELECT: Final = CommandLocation("quotas", "Select a quota")
 RESOURCE_TYPE: Final = ResourceType(
     "quota",
     (
-        Screen("quotas", "quotas.view.QuotasView", "", "list user, client and IP quotas", ("quotas",),
+        Screen("quotas", lambda: QuotasView, "", "list user, client and IP quotas", ("quotas",),
                argument=FILTER, in_replay=False,
                keywords="client quotas, limits, throttling, throttled clients, producer byte rate, "
                "consumer byte rate, bandwidth"),

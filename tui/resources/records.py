@@ -15,6 +15,10 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.topics import complete_topic_name
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.views.record_counts.view import RecordCountsView
+lazy from ktui.tui.views.resend import opening
+lazy from ktui.tui.views.tail.view import TailView
+lazy from ktui.tui.views.topics.choice import TopicChoice
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.format_sample import Samples
@@ -110,16 +114,16 @@ _SELECT: Final = CommandLocation("tail", "Open a topic and select a record")
 RESOURCE_TYPE: Final = ResourceType(
     "record",
     (
-        Screen("tail", "tail.view.TailView", "8", "read and search the records of a topic", ("records",),
+        Screen("tail", lambda: TailView, "8", "read and search the records of a topic", ("records",),
                title="records", words=("records",), argument=Argument("[TOPIC [KEY]]", names=complete_topic_name),
-               in_replay=False, choice="topics.choice.TopicChoice",
+               in_replay=False, choice=lambda: TopicChoice,
                tab=("Records",), short="records", named=_parse_tail_location, starts_fresh=True, resumes=True,
                of_partition=_tail_of_partition,
                keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
                "kcat, payload, headers, tombstones, filter records, filter by json field, filter by header, "
                "filter by key, search by value, query, jq, decode avro, decode protobuf, deserialize, hex, kafkacat, "
                "consume topic", shows_one_topic=True),
-        Screen("record-counts", "record_counts.view.RecordCountsView", "", "", ("records",), short="counts",
+        Screen("record-counts", lambda: RecordCountsView, "", "", ("records",), short="counts",
                argument=Argument("TOPIC"), in_replay=False, under="tail", shows_one_topic=True),
     ),
     (
@@ -172,7 +176,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 HelpGroup.SHOWING, shown="_", aliases=("watch-tail",), is_local=True, in_replay=False, where=_OPEN,
                 keywords="pin, unpin, split screen, pane, dock"),
         Command("resend", "", "resend", "resend the record, optionally edited", HelpGroup.CHANGING,
-                aliases=("resend",), operation="produce", opens="views.resend.opening.send_again",
+                aliases=("resend",), operation="produce", opens=lambda: opening.send_again,
                 specializes="produce", is_local=True, needs_topic=True, needs_selection=True, where=_SELECT,
                 keywords="send again, republish, replay record, edit record, copy record to topic, "
                 "copy records between topics"),

@@ -13,6 +13,8 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.topics import TOPICS_FILTER
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.views.schemas import changes
+lazy from ktui.tui.views.schemas.view import SchemasView
 
 if TYPE_CHECKING:
     from ktui.tui.actions.required_permissions import DataAccess
@@ -57,7 +59,7 @@ _SELECT: Final = CommandLocation("schemas", "Select a subject")
 RESOURCE_TYPE: Final = ResourceType(
     "schema",
     (
-        Screen("schemas", "schemas.view.SchemasView", "", "list Schema Registry subjects and versions", ("schemas",),
+        Screen("schemas", lambda: SchemasView, "", "list Schema Registry subjects and versions", ("schemas",),
                words=("schema", "subjects"), argument=TOPICS_FILTER, in_replay=False,
                keywords="schema registry, registry, sr, avro, protobuf, json schema, schema diff, schema evolution, "
                "schema versions, compare schemas"),
@@ -68,12 +70,12 @@ RESOURCE_TYPE: Final = ResourceType(
                 where=CommandLocation("tail", "Select a record that has a schema")),
         Command("compatibility", "", "set compatibility", "set the subject's compatibility level",
                 HelpGroup.CHANGING, aliases=("compatibility",), operation="set-compatibility",
-                opens="views.schemas.changes.set_compatibility", specializes="edit-config", is_local=True,
+                opens=lambda: changes.set_compatibility, specializes="edit-config", is_local=True,
                 where=_SELECT,
                 keywords="compatibility level, schema compatibility, backward, forward, transitive, "
                 "compatibility mode", accepts_marks=True),
         Command("delete-schema", "", "delete schema", "delete the subject or one of its versions", HelpGroup.CHANGING,
-                aliases=("delete-schema",), operation="delete-schema", opens="views.schemas.changes.delete_schema",
+                aliases=("delete-schema",), operation="delete-schema", opens=lambda: changes.delete_schema,
                 specializes="delete", is_local=True, where=_SELECT, keywords="delete subject", accepts_marks=True),
     ),
     _read_access,

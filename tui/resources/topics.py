@@ -13,6 +13,13 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Selection, SelectionSource
 from ktui.tui.lists.partition_name import split_partition_name
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.views.chart.view import ChartView
+lazy from ktui.tui.views.mirror.view import MirrorView
+lazy from ktui.tui.views.prefixes.view import PrefixesView
+lazy from ktui.tui.views.review.view import ReviewView
+lazy from ktui.tui.views.topic.view import TopicView
+lazy from ktui.tui.views.topics import backups, changes, demo_dialogs
+lazy from ktui.tui.views.topics.view import TopicsView
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
@@ -156,32 +163,32 @@ _SELECT: Final = CommandLocation("topics", "Select a topic")
 RESOURCE_TYPE: Final = ResourceType(
     "topic",
     (
-        Screen("topics", "topics.view.TopicsView", "3", "list topics with size, throughput and health",
+        Screen("topics", lambda: TopicsView, "3", "list topics with size, throughput and health",
                ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, tab=("Topics",),
                keywords="bytes, size, topic size, largest topics, biggest topics, disk, disk usage, growth, retention, "
                "last write, search topics, topic count, inactive topics, "
                "marked for deletion", lists_topics=True),
-        Screen("prefixes", "prefixes.view.PrefixesView", "", "sum topics by prefix, such as a team's",
+        Screen("prefixes", lambda: PrefixesView, "", "sum topics by prefix, such as a team's",
                ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, under="topics",
                keywords="by prefix, totals, teams, namespaces, tenants, chargeback"),
-        Screen("topic", "topic.view.TopicView", "", "show the details of one topic", ("topics", "topic-settings"),
+        Screen("topic", lambda: TopicView, "", "show the details of one topic", ("topics", "topic-settings"),
                argument=TOPIC, under="topics", of_partition=lambda place, index: replace(place, partition=index),
                keywords="describe topic, producers, active producers, transactional id, end offsets, high watermark, "
                "log start offset, record count, topic details, count records, number of records, earliest offset, "
                "latest offset, topic consumers, writers, how many records, who consumes topic, who produces to topic",
                shows_one_topic=True),
-        Screen("review", "review.view.ReviewView", "", "find unused topics and topics that do not shrink",
+        Screen("review", lambda: ReviewView, "", "find unused topics and topics that do not shrink",
                ("topics", "review"), words=("unused",), argument=Argument("[IDLE-TIME]"), in_replay=False,
                under="topics",
                keywords="topic review, unused topics, idle topics, empty topics, stale topics, abandoned topics, "
                "free disk space, disk full, clean up, retention not working, not shrinking, compaction not working, "
                "future timestamp, skewed topics", lists_topics=True),
-        Screen("mirror", "mirror.view.MirrorView", "", "check MirrorMaker's lag and failover readiness",
+        Screen("mirror", lambda: MirrorView, "", "check MirrorMaker's lag and failover readiness",
                ("topics", "topic-settings", "groups", "records"), argument=Argument("[PROFILE]"), in_replay=False,
                under="topics",
                keywords="mirrormaker, mirror maker, mm2, disaster recovery, standby cluster, failover, "
                "cross-cluster replication"),
-        Screen("chart", "chart.view.ChartView", "c", "chart throughput for the selected rows", ("topics",),
+        Screen("chart", lambda: ChartView, "c", "chart throughput for the selected rows", ("topics",),
                argument=TOPICS, leads=_chart_location, pins=_charted_topics,
                keywords="graph, plot, throughput, traffic, metrics, bytes, bytes in, bytes per second, "
                "messages per second, message rate, traffic history", shows_one_topic=True),
@@ -201,7 +208,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 keywords="top keys, key distribution, skew, skewed partitions, uneven partitions, cardinality, "
                 "distinct keys, null keys, count tombstones, record size, message size, batch size"),
         Command("backup", "", "back up topic", "save a topic's records and group offsets to a file",
-                HelpGroup.PROGRAM, aliases=("backup",), argument=TOPIC, opens="views.topics.backups.back_up",
+                HelpGroup.PROGRAM, aliases=("backup",), argument=TOPIC, opens=lambda: backups.back_up,
                 needs_topic=True, is_for_one=True, in_replay=False, where=_SELECT,
                 uses_files=True, keywords="back up, backup topic, archive topic, rename topic"),
         Command("internal", "i", "internal", "show or hide internal topics", HelpGroup.SHOWING,
@@ -215,22 +222,22 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("zoom-out", "right_square_bracket", "zoom out", "show a longer time range", HelpGroup.SHOWING,
                 shown="]", aliases=("zoom-out",), is_local=True, where=CommandLocation("chart")),
         Command("create", "n", "new", "create a topic", HelpGroup.CHANGING, aliases=("create",),
-                argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create",
-                opens_in_demo="views.topics.demo_dialogs.create",
+                argument=NEW_TOPIC, operation="create-topic", opens=lambda: changes.create,
+                opens_in_demo=lambda: demo_dialogs.create,
                 keywords="create topic, new topic, create compacted topic"),
         Command("clone", "N", "clone", "create a topic with the same configs", HelpGroup.CHANGING,
-                aliases=("clone",), operation="create-topic", opens="views.topics.changes.create_like", is_local=True,
+                aliases=("clone",), operation="create-topic", opens=lambda: changes.create_like, is_local=True,
                 needs_topic=True, needs_selection=True, where=_SELECT,
                 keywords="clone topic, duplicate topic, copy topic"),
         Command("restore", "", "restore topic", "restore a topic from a backup file", HelpGroup.CHANGING,
-                aliases=("restore",), operation="restore-topic", opens="views.topics.backups.restore", makes_new=True,
+                aliases=("restore",), operation="restore-topic", opens=lambda: backups.restore, makes_new=True,
                 uses_files=True, keywords="restore backup, load backup, import topic"),
         Command("delete", "ctrl+d", "delete", "delete the selected topic or other item", HelpGroup.CHANGING,
                 shown="^d", aliases=("delete",), argument=TOPIC, operation="delete-topic",
-                opens="views.topics.changes.delete", opens_in_demo="views.topics.demo_dialogs.delete",
+                opens=lambda: changes.delete, opens_in_demo=lambda: demo_dialogs.delete,
                 is_local=True, where=_SELECT, keywords="delete topic"),
         Command("produce", "P", "produce", "produce a record to the topic", HelpGroup.CHANGING,
-                aliases=("produce",), argument=TOPIC, operation="produce", opens="views.topics.changes.produce",
+                aliases=("produce",), argument=TOPIC, operation="produce", opens=lambda: changes.produce,
                 needs_topic=True, where=_SELECT,
                 keywords="publish, send record, write record, test record, console producer, send tombstone, "
                 "produce with headers, produce with key, produce to partition, produce avro, produce json, "
@@ -243,7 +250,7 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("edit-config", "e", "edit", "change a topic, broker or group config", HelpGroup.CHANGING,
                 aliases=("edit-config", "config"), argument=TOPIC, operation="alter-config",
                 accepts_marked_configs=True,
-                opens="views.topics.changes.edit_config", is_local=True, where=_SELECT,
+                opens=lambda: changes.edit_config, is_local=True, where=_SELECT,
                 keywords="alter config, set config, settings, retention, set retention, retention.ms, retention.bytes, "
                 "ttl, cleanup.policy, compaction, compression, min.insync.replicas, min isr, max.message.bytes, "
                 "segment size, dynamic config, unclean.leader.election.enable, change retention, increase retention, "
@@ -256,7 +263,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 "delete old records, wipe topic"),
         Command("recreate", "", "recreate topic", "recreate a topic that ktui deleted", HelpGroup.CHANGING,
                 aliases=("recreate",), argument=NEW_TOPIC, operation="create-topic",
-                opens="views.topics.changes.recreate", keywords="undo, undelete, undo delete"),
+                opens=lambda: changes.recreate, keywords="undo, undelete, undo delete"),
     ),
     _read_access,
     page=ScreenName.TOPIC,

@@ -14,6 +14,7 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.views.transactions.view import TransactionsView
 
 if TYPE_CHECKING:
     from ktui.adapters.live.state_publisher import ClusterState
@@ -79,7 +80,7 @@ _ID: Final = Argument(
 RESOURCE_TYPE: Final = ResourceType(
     "transaction",
     (
-        Screen("transactions", "transactions.view.TransactionsView", "", "list open and hanging transactions",
+        Screen("transactions", lambda: TransactionsView, "", "list open and hanging transactions",
                ("topics", "transactions"), title="transactions", argument=FILTER, in_replay=False,
                problems=(*TRANSACTION_KINDS, ProblemKind.OPEN_TRANSACTION),
                keywords="txn, open transactions, hanging transactions, find hanging, stuck transaction, "

@@ -10,6 +10,7 @@ from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation,
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection
+lazy from ktui.tui.views.users.view import UsersView
 
 if TYPE_CHECKING:
     from ktui.tui.actions.required_permissions import DataAccess
@@ -51,7 +52,7 @@ _SELECT: Final = CommandLocation("users", "Select a user")
 RESOURCE_TYPE: Final = ResourceType(
     "user",
     (
-        Screen("users", "users.view.UsersView", "", "list SCRAM users and their mechanisms", ("users",),
+        Screen("users", lambda: UsersView, "", "list SCRAM users and their mechanisms", ("users",),
                title="SCRAM users", argument=FILTER, in_replay=False,
                keywords="scram, sasl, credentials, authentication, accounts, logins"),
     ),

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from importlib import import_module
 from typing import TYPE_CHECKING
 
 from textual.containers import Vertical
@@ -19,8 +18,8 @@ if TYPE_CHECKING:
 def load_view_class(screen: str, *, is_choice: bool = False) -> type[View]:
     """Import and return the view class of a screen, or of its subject picker if `is_choice` is set."""
     definition = BY_NAME[screen]
-    module, _, name = (definition.choice if is_choice else definition.view).rpartition(".")
-    view: type[View] = getattr(import_module(f"ktui.tui.views.{module}"), name)
+    load = definition.choice if is_choice and definition.choice else definition.view
+    view: type[View] = load()
     return view
 
 

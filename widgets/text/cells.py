@@ -11,7 +11,7 @@ from ktui.frozen import frozen
 SELECTED_MARK: Final = "▌"
 """The marker at the left of the selected row."""
 
-NO_VALUE: Final = object()
+NO_VALUE: Final = sentinel("NO_VALUE")
 """The `value` of a text run that stands for nothing more than its text."""
 
 

@@ -4,6 +4,18 @@ Two threads need them at start-up. If each imported a different aiokafka submodu
 other's import locks, so both go through this module.
 """
 
+import sys
+from importlib.util import find_spec, module_from_spec
+
+# aiokafka's package imports its consumer and producer, which are a third of its modules and serve only the sandbox.
+# Python's filter for lazy imports is global, so it would also change what the other thread imports meanwhile.
+if "aiokafka" not in sys.modules and (spec := find_spec("aiokafka")) and spec.loader:
+    package = sys.modules["aiokafka"] = module_from_spec(spec)
+    vars(package)["__lazy_modules__"] = [
+        f"aiokafka.{name}" for name in ("client", "consumer", "metrics", "producer")
+    ]
+    spec.loader.exec_module(package)
+
 from aiokafka.abc import AbstractTokenProvider
 from aiokafka.conn import AIOKafkaConnection
 from aiokafka.errors import CorrelationIdError, KafkaConnectionError, KafkaError

@@ -78,7 +78,7 @@ class BrokerPool:
         self.bootstrap = tuple(dict.fromkeys(bootstrap))
         self._connector = connector or ConnectionOpener(security, client_id=client_id)
         self._idle_s = idle_s
-        self._known: Mapping[int, Address] = MappingProxyType({})
+        self._known: Mapping[int, Address] = frozendict()
         self._last_addresses: dict[int, Address] = {}
         self._endpoints: dict[Address, Endpoint] = {}
         self._traffic = {lane: LaneTraffic() for lane in Lane}
@@ -265,7 +265,7 @@ class BrokerPool:
         self.identity = identity
         for address in list(self._endpoints):
             self._remove_endpoint(address)
-        self._known = MappingProxyType({})
+        self._known = frozendict()
         self._last_addresses.clear()
         self._tried.clear()
         self.gate.forget_refusals()
@@ -315,7 +315,7 @@ class BrokerPool:
                 self._remove_endpoint(previous)
         for gone in {*self._known.values()} - current - {*self.bootstrap}:
             self._connector.certificates.pop(gone, None)
-        self._known = MappingProxyType(dict(brokers))
+        self._known = frozendict(brokers)
         self._last_addresses.update(brokers)
 
     def known(self) -> Mapping[int, Address]:

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from ktui.adapters.parsing.json_fields import ABSENT, FieldPath, PathStep
 
-UNREAD: Final = object()
+UNREAD: Final = sentinel("UNREAD")
 """The cell of a document that only a parser of whole documents can decide about, such as an array or damaged JSON."""
 _SIMPLE_NAME: Final = re.compile(r"[-\w@$. ]+")
 _PARSE_ERRORS: Final = (ValueError, TypeError, RecursionError)

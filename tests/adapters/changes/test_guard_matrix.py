@@ -120,7 +120,7 @@ async def test_every_operation_can_be_planned_without_changing_the_cluster(
 ) -> None:
     plan = await gate.plan()
     assert plan.refusals == ()
-    assert plan.operation is gate.operation
+    assert operation_for(plan.change) is gate.operation
     assert type(plan.change) is gate.operation.change
     assert all((plan.request, plan.receiver, plan.undo))
     assert plan.command.startswith("ktui ")

@@ -12,6 +12,7 @@ from ktui.adapters.changes.audit import AuditIntent, AuditLog
 from ktui.adapters.changes.change import ChangeSubject, SubjectKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.delete_topic import DeleteTopic
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.unfinished import UnfinishedChanges
 from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.support.clusters.simulated.cluster import SimulatedCluster
@@ -56,7 +57,7 @@ async def test_plan_warns_about_a_killed_attempt(tmp_path):
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     executor = ChangeExecutor(kafka.admin, ConnectionConfig(), paths=paths)
     plan = await executor.plan(DeleteTopic("a"))
-    intent = AuditIntent(plan.operation.name, plan.subject, {}, plan.cluster_id)
+    intent = AuditIntent(operation_for(plan.change).name, plan.subject, {}, plan.cluster_id)
     earlier(tmp_path / "audit.jsonl", days=1).write_intent(intent)
     assert (await executor.plan(DeleteTopic("a"))).warnings[0].startswith("An earlier attempt")
 

@@ -16,6 +16,7 @@ from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.cli.repeated_options import StrictCommand
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.brokers.log_levels import handle_log_level
 
 
 @click.group(cls=CommandGroup)
@@ -82,7 +83,7 @@ log_level = _LogLevelCommand(
     With --for, the command keeps running and then restores the previous level. It also restores the level on Ctrl-C,
     SIGTERM and SIGHUP. If that fails, it prints the command that restores the level.
     """,
-    runs="brokers.log_levels.handle_log_level",
+    runs=lambda: handle_log_level,
     besides=(
         click.Option(["--json", "as_json"], is_flag=True, help="Print the list or the change as JSON."),
         click.Option(["--csv", "as_csv"], is_flag=True, help="Print the list as CSV."),

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Coroutine, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from importlib import import_module
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 import click
@@ -65,19 +64,19 @@ class ChangeCommand(StrictCommand):
         operation: str,
         text: str,
         *,
-        runs: str = "",
+        runs: Callable[[], Callable[[ConnectionConfig, dict[str, Any]], None]] | None = None,
         in_place_of: Mapping[str, Sequence[click.Parameter]] | None = None,
         besides: Sequence[click.Parameter] = (),
     ) -> None:
         """Create a command for the named operation, with `text` as its help.
 
-        `runs` names a custom handler as `module.function` below `ktui.tui.cli`, for commands that do more than
+        `runs` returns a custom handler, which it imports lazily, for commands that do more than
         apply the change. `in_place_of` maps a field to the parameters that replace its generated ones.
         `besides` lists additional parameters.
         """
         super().__init__(name, help=text, params=[*besides])
         self._operation = operation
-        self._handler_path = runs
+        self._load_handler = runs
         self._custom_parameters = in_place_of or {}
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
@@ -101,7 +100,7 @@ class ChangeCommand(StrictCommand):
             common = reversed(getattr(self.callback, "__click_params__", []))
             self.params = [
                 *own,
-                *([] if self._handler_path or has_confirm else _safety_options(operation)),
+                *([] if self._load_handler or has_confirm else _safety_options(operation)),
                 *self.params,
                 *common,
             ]
@@ -116,9 +115,8 @@ class ChangeCommand(StrictCommand):
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         """Build the change from the parsed parameters in `given` and apply it, or call the custom handler."""
         require_address(target)
-        if self._handler_path:
-            module, _, name = self._handler_path.rpartition(".")
-            getattr(import_module(f"ktui.tui.cli.{module}"), name)(target, given)
+        if self._load_handler:
+            self._load_handler()(target, given)
             return
         from ktui.adapters.changes.registry import operation_for
         from ktui.tui.cli.changes.run_change import change_cluster

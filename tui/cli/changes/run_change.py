@@ -157,7 +157,7 @@ def _print_unvalidated(plans: Sequence[ChangePlan], obstacle: str | None) -> Non
 def _print_objections(plan: ChangePlan) -> None:
     """Print the warnings of a plan that is not applied, and the safeguards that would block it."""
     if plan.changes_nothing:
-        print_error(f"note: {safe(plan.operation.already_text(plan.change))}.")
+        print_error(f"note: {safe(operation_for(plan.change).already_text(plan.change))}.")
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     _print_harms_to_confirm(plan)
@@ -195,7 +195,7 @@ async def validate_change(operator: ChangeExecutor, change: Change) -> int:
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     _print_harms_to_confirm(plan)
-    print_message(plan.operation.dry_run_message(change, result))
+    print_message(operation_for(plan.change).dry_run_message(change, result))
     return ExitCode.DONE
 
 

@@ -9,6 +9,7 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError
@@ -45,7 +46,7 @@ async def confirm_harms(
 
 def _accepting_command(target: ConnectionConfig, plans: Sequence[ChangePlan], flags: Sequence[str]) -> str:
     """Return the command that makes all changes and accepts their harms."""
-    words = plans[0].operation.command_args(plans[0].change)
+    words = operation_for(plans[0].change).command_args(plans[0].change)
     at = next(index for index, word in enumerate(words) if isinstance(word, Positional))
     names = (Positional(plan.name) for plan in plans)
     confirmations = (

@@ -11,6 +11,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.dlq.send_back import send_back
 
 
 @click.group(cls=CommandGroup)
@@ -49,7 +50,7 @@ dlq.add_command(
         Progress is saved on this machine, so you can rerun the command to resume after an interruption. The plan
         warns you if a batch could be sent twice.
         """,
-        runs="dlq.send_back.send_back",
+        runs=lambda: send_back,
         besides=(
             click.Option(
                 ["--execute", "executes"],

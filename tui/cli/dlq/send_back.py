@@ -10,7 +10,7 @@ from typing import Any, Final
 from ktui.adapters.changes.dlq.selection import SendBack, SendBackSelection
 from ktui.adapters.changes.harms import HarmKind, harm_documents
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
-from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
 from ktui.adapters.changes.shell import format_ktui_command, with_confirmation
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
@@ -90,7 +90,7 @@ def _print_advice_on_skipped(plan: ChangePlan, target: ConnectionConfig) -> None
         return
     assert isinstance(plan.change, SendBack)
     partition, offset, _ = skipped[0]
-    args = plan.operation.command_args(replace(plan.change, only=(partition, offset), first=None))
+    args = operation_for(plan.change).command_args(replace(plan.change, only=(partition, offset), first=None))
     phrase = plan.change.topic + HarmKind.REPLACE_NEWER_VALUES.clause
     command = format_ktui_command(with_confirmation(args, phrase), target)
     print_note(f"to send a skipped dead letter, which can replace the newer value, run: {safe(command)}")

@@ -27,7 +27,7 @@ from ktui.adapters.changes.groups.share_groups import restorable_offsets
 from ktui.adapters.changes.harms import unmeasured_warnings
 from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
 from ktui.adapters.changes.shared_reads import MAX_CHECK_AGE_S, read_together, sharing_reads
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
@@ -49,7 +49,7 @@ from ktui.tui.exports.csv_table import looks_like_formula
 from ktui.tui.text.sanitise import safe
 
 
-def reset(target: ConnectionConfig, given: dict[str, Any]) -> None:
+def run_reset_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui group reset` with the parsed options, and exit the process.
 
     With only `--export`, it prints the current offsets. Otherwise it shows or applies the reset.
@@ -124,7 +124,8 @@ async def reset_groups(
             with sharing_reads(MAX_CHECK_AGE_S) if len(plans) > 1 else nullcontext():
                 # The groups are in no batch, so that each is checked for members just before its own request.
                 read_together(
-                    SubjectKind.TOPIC, (name for plan in plans for name in plan.operation.topics(plan.change))
+                    SubjectKind.TOPIC,
+                    (name for plan in plans for name in operation_for(plan.change).topics(plan.change)),
                 )
                 return await _apply_plans(
                     executor, sorted(plans, key=lambda plan: not plan.refusals), print_result

@@ -12,6 +12,8 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.groups.changing import run_reset_command
+lazy from ktui.tui.cli.groups.deleting import run_delete_command
 
 
 @click.group(cls=CommandGroup)
@@ -125,7 +127,7 @@ reset = ChangeCommand(
 
     Alias: ktui group reset-offsets
     """,
-    runs="groups.changing.reset",
+    runs=lambda: run_reset_command,
     in_place_of={"group": (click.Argument(["groups"], metavar="GROUP...", nargs=-1, required=True),)},
     besides=(
         click.Option(
@@ -158,7 +160,7 @@ delete = ChangeCommand(
 
     Several groups share one plan. If any of them has members or is protected by a safeguard, none is deleted.
     """,
-    runs="groups.deleting.run_delete_command",
+    runs=lambda: run_delete_command,
     besides=(
         click.Option(
             ["--confirm", CONFIRMED],

@@ -15,6 +15,8 @@ from ktui.tui.cli.options import connection_options, dry_run_option, require_add
 from ktui.tui.cli.repeated_options import StrictCommand
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 from ktui.tui.cli.reports.sort_option import sort_option
+lazy from ktui.tui.cli.partitions.balance import handle_balance
+lazy from ktui.tui.cli.partitions.changing import handle_cancel, handle_elect, handle_reassign
 
 _STATES: Final = (
     "offline", "under-min-isr", "stalled", "not-responding", "at-min-isr", "under-replicated", "reassigning",
@@ -114,7 +116,7 @@ elect = ChangeCommand(
     An unclean election brings the offline partitions of one topic back on out-of-sync replicas, and permanently
     loses the records that those replicas lack. It is a dry run unless you add --execute.
     """,
-    runs="partitions.changing.handle_elect",
+    runs=lambda: handle_elect,
     besides=(
         click.Option(["--unclean"], is_flag=True, help="Elect out-of-sync replicas for offline partitions."),
         click.Option(
@@ -143,7 +145,7 @@ reassign = ChangeCommand(
     Change the replication factor, move all replicas off a broker, or assign replicas manually. This is a dry run
     unless you add --execute.
     """,
-    runs="partitions.changing.handle_reassign",
+    runs=lambda: handle_reassign,
     besides=(
         click.Option(
             ["--ignore-min-isr"],
@@ -170,7 +172,7 @@ balance = ChangeCommand(
 
     The moves run throttled and a few at a time, so keep ktui running. If it stops, continue with --resume.
     """,
-    runs="partitions.balance.handle_balance",
+    runs=lambda: handle_balance,
     besides=(
         click.Option(
             ["--execute", "is_real"], is_flag=True, help="Start the balance instead of only showing the plan."
@@ -232,7 +234,7 @@ cancel = ChangeCommand(
 
     The partitions stay on their original brokers.
     """,
-    runs="partitions.changing.handle_cancel",
+    runs=lambda: handle_cancel,
     besides=(_confirm_option(),),
 )
 partition.add_command(cancel)

@@ -10,6 +10,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
+lazy from ktui.tui.cli.quorum.changing import handle_add, handle_remove
 
 
 @click.group(cls=CommandGroup)
@@ -48,7 +49,7 @@ add = ChangeCommand(
     The controller must be running as an observer, and be caught up (otherwise exit code 3). ktui looks up its
     directory ID and its listener. Without --execute, it only shows the plan.
     """,
-    runs="quorum.changing.handle_add",
+    runs=lambda: handle_add,
     besides=_plan_options("Add"),
 )
 remove = ChangeCommand(
@@ -59,7 +60,7 @@ remove = ChangeCommand(
     Refuses unless a majority of the remaining voters is running and caught up (exit code 3). Without --execute, it
     only shows the plan.
     """,
-    runs="quorum.changing.handle_remove",
+    runs=lambda: handle_remove,
     besides=_plan_options("Remove"),
 )
 quorum.add_command(add)

@@ -29,7 +29,7 @@ produce = ChangeCommand(
     With --schema-registry, each line must be JSON. Values are encoded with the latest schema of the subject
     TOPIC-value, and keys with the latest schema of TOPIC-key if that subject exists.
     """,
-    runs="records.produce.handle_produce",
+    runs=lambda: handle_produce,
     besides=[
         click.Option(
             ["--confirm", CONFIRMED],

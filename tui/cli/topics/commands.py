@@ -21,6 +21,8 @@ from ktui.tui.cli.param_types import Bytes, Seconds
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 from ktui.tui.cli.reports.sort_option import sort_option
 from ktui.tui.cli.two_clusters import resolve_clusters, resolve_target, source_and_target_options
+lazy from ktui.tui.cli.topics.backup import run_restore_command
+lazy from ktui.tui.cli.topics.changing import run_delete_command
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
@@ -356,7 +358,7 @@ topic.add_command(
         Verifies the whole file and shows the plan. The topic must be new or empty. Exits 2 if the file is damaged,
         and 3 if the restore would be refused.
         """,
-        runs="topics.backup.run_restore_command",
+        runs=lambda: run_restore_command,
         besides=(
             click.Option(
                 ["--execute", "executes"],
@@ -443,7 +445,7 @@ delete_topics = ChangeCommand(
 
     With --match, ktui lists the topics that match now, and one phrase confirms them all, such as 'delete 60 topics'.
     """,
-    runs="topics.changing.run_delete_command",
+    runs=lambda: run_delete_command,
     in_place_of={"topics": (click.Argument(["topics"], metavar="[TOPIC]...", nargs=-1),)},
     besides=(
         match_option("Delete"),

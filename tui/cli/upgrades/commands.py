@@ -11,6 +11,7 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+lazy from ktui.tui.cli.upgrades.finalizing import handle_finalize
 
 
 @click.group(cls=CommandGroup)
@@ -64,7 +65,7 @@ finalize = ChangeCommand(
     Run this once every broker and controller is on the new release. Without --execute, it only shows the plan,
     which says whether the step can be undone. It refuses while there is a blocker (exit code 3).
     """,
-    runs="upgrades.finalizing.handle_finalize",
+    runs=lambda: handle_finalize,
     besides=(
         click.Option(["--execute"], is_flag=True, help="Finalize instead of only showing the plan."),
         click.Option(

@@ -26,6 +26,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.clusters import worker_at
 from ktui.adapters.connectors.configuration import ConnectorConfig
 from ktui.adapters.connectors.worker import ConnectWorker
+from ktui.tui.actions.command import DialogOpener
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.dialogs.form_flow import run_form_flow
@@ -183,8 +184,10 @@ async def _run_config_form(
     await run_form_flow(app, lambda: make_form(validate), to_change, title=title, action=action)
 
 
-restart: Final = _immediate_command(RestartConnector, "Restarting the failed instances of", "Restart")
-pause: Final = _immediate_command(PauseConnector, "Pausing", "Pause")
-resume: Final = _immediate_command(ResumeConnector, "Resuming", "Resume")
-stop: Final = _confirmed_command(StopConnector, "Stop")
-delete: Final = _confirmed_command(DeleteConnector, "Delete")
+restart: Final[DialogOpener] = _immediate_command(
+    RestartConnector, "Restarting the failed instances of", "Restart"
+)
+pause: Final[DialogOpener] = _immediate_command(PauseConnector, "Pausing", "Pause")
+resume: Final[DialogOpener] = _immediate_command(ResumeConnector, "Resuming", "Resume")
+stop: Final[DialogOpener] = _confirmed_command(StopConnector, "Stop")
+delete: Final[DialogOpener] = _confirmed_command(DeleteConnector, "Delete")

@@ -81,7 +81,6 @@ def _deletion_plan(state: ConsoleState, topic: Topic) -> ChangePlan:
     operation = operation_for(change)
     return ChangePlan(
         change=change,
-        operation=operation,
         subject=operation.subject(change),
         cluster_id=snapshot.cluster_id,
         mode=snapshot.mode,

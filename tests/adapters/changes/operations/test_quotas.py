@@ -50,7 +50,7 @@ def operator(operator_of: Callable[..., ChangeExecutor], cluster: SimulatedClust
 def change_from_command(plan: ChangePlan) -> Change:
     """Return the change that the plan's command line parses to."""
     _, _, *words = operation_for(plan.change).command_args(plan.change)
-    command = ChangeCommand("x", plan.operation.name, "")
+    command = ChangeCommand("x", operation_for(plan.change).name, "")
     context = command.make_context("x", [*words])
     change: Change = operation_for(plan.change).build_change(
         parse_field_values(operation_for(plan.change), context.params)

@@ -66,7 +66,9 @@ async def run(row: Row, directory: Path, failing: tuple[Read, Failure] | None, *
     try:
         plan = await executor.plan(change)
         kinds = {harm.kind for harm in plan.harms}
-        outcome = await executor.apply(plan, typed=plan.operation.confirmation(plan.change).expected)
+        outcome = await executor.apply(
+            plan, typed=operation_for(plan.change).confirmation(plan.change).expected
+        )
         is_done = outcome.state is not OutcomeState.INCOMPLETE
         message = outcome.message
     except AdapterError as error:

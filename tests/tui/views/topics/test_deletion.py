@@ -6,7 +6,6 @@ from typing import Any
 
 from ktui.adapters.changes.change import ChangeSubject, Confirmation
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
-from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState, TopicImpact
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import TopicDefinition
@@ -31,7 +30,7 @@ def plan(**fields: Any) -> ChangePlan:
         "change": DeleteTopic("invoices", bytes(16)), "cluster_id": "c", "mode": small().mode, "request": "r",
         "receiver": "x", "impact": TopicImpact(6, 3, bytes(16), 4096), "warnings": ("It is\x1b read.",), "undo": "",
         "command": "", "kafka_command": "", "refusals": (), "definitions": (TopicDefinition("invoices", None, (), {}),),
-        "operation": DeleteTopicOperation(), "subject": ChangeSubject.topics("invoices"), "facts": (),
+        "subject": ChangeSubject.topics("invoices"), "facts": (),
         "confirmation": Confirmation.name("invoices"),
         **fields,
     }  # fmt: skip
