@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.changes.change import ChangeSubject, SubjectKind
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
+from ktui.adapters.changes.registry import operation_for
 from ktui.tui.dialogs.field_names import with_field_names
 from ktui.tui.text.disk_chart import concentration_lines, disk_chart
 from ktui.tui.text.sanitise import safe

@@ -7,6 +7,7 @@ from functools import cache
 import pytest
 
 from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.lists.cached_order import RESORT_S
 from tests.adapters.rates.logs import Logs
 from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console
@@ -63,3 +64,15 @@ async def test_overview_lists_a_topic_with_few_records_and_most_of_the_bytes() -
         assert "60 kB/s" in ui.line_with("media.images")
         assert "shop.events19" in ui.text
         assert "shop.events0 " not in ui.text
+
+
+async def test_topics_sorted_by_bytes_show_a_jump_in_the_rate_at_once() -> None:
+    logs = Logs(**dict.fromkeys(("media.images", *SMALL), (1,)))
+    logs.epoch = NOW - 315
+    async with console(CLUSTER, size=(160, 45)) as ui:
+        await ui.press("3")
+        await ui.command("sort bytes/s")
+        await ui.pass_time(RESORT_S + 1)  # A key press keeps the rows in place for that long.
+        for per_s in (500, 200):
+            await ui.move(logs.run(150, **SMALL, **{"media.images": (per_s, 2_000)}))
+            assert f" {per_s} " in ui.line_with("media.images")

@@ -15,7 +15,7 @@ from ktui.tui.views.detailed_table import heading
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
-COLUMNS: Final = (
+COLUMNS: Final[tuple[ColumnSpec, ...]] = (
     ColumnSpec("cause", "CAUSE", 30, min_width=26, holds_status=True),
     ColumnSpec("where", "LOCATION", 24, grow=True, min_width=16),
     ColumnSpec("since", "SINCE", 8, Align.RIGHT),

@@ -23,7 +23,7 @@ from ktui.tui.views.safe_to_stop.poller import StopPollResult
 from ktui.widgets.tables.rows import Row, cells_in_order
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
-COLUMNS: Final = (
+COLUMNS: Final[tuple[ColumnSpec, ...]] = (
     ColumnSpec("node", "NODE", 7),
     ColumnSpec("rack", "RACK", 10, min_width=4, rank=4),
     ColumnSpec("answer", "SAFE?", 13, holds_status=True, label="safe"),

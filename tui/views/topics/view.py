@@ -364,7 +364,7 @@ class TopicsView(DetailedTableView):
         )
         revision = (revisions | {"size": sizes.revision, "readers": consumers}).get(column, 0)
         cache_key = self._order_key(column, rates)
-        if column == RATE and self._has_rate_jumped():
+        if column in _RATE_COLUMNS and self._has_rate_jumped():
             self._order.expire()
         return (yield from self._order.order(cache_key, topics, revision, sort))
 
