@@ -20,10 +20,8 @@ from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import Charset
 from ktui.tui.tty.size import terminal_size
 from ktui.tui.tty.splash import draw
+from ktui.tui.views.topics.columns import TABLE, TopicColumnWidths, TopicRowContext
 from ktui.tui.views.topics.rows import (
-    GREATEST_FIRST,
-    TopicColumnWidths,
-    TopicRowContext,
     TopicRows,
     columns,
     default_sort_column,
@@ -145,7 +143,7 @@ class StartupPreview:
             names,
         )
         yield title(rows.count, len(topics) if rows.count == len(topics) else None)
-        yield (header_line(placed, (column, column in GREATEST_FIRST), names),)
+        yield (header_line(placed, (column, column in TABLE.greatest_first), names),)
         for number in range(min(rows.count, self._rows - TOP - BOTTOM - 2)):
             row = rows.row(number)
             runs = row_runs(row, placed, width, is_selected=not number, names=names)

@@ -23,6 +23,8 @@ RATE: Final = "rate"
 """The key of the message rate column."""
 BYTES: Final = "bytes"
 """The key of the byte rate column. It has the sparklines while a table is sorted by it."""
+MESSAGES_HELP: Final = "messages per second; = toggles a shared sparkline scale"
+BYTES_HELP: Final = "log growth; sort by it for sparklines; ~ est. is estimated"
 _BYTES_WIDTH: Final = len("BYTES/S")
 SHARED_SCALE_TOPICS: Final = 10
 """The number of busiest topics that determine the shared sparkline scale."""
@@ -132,13 +134,17 @@ def draws_bytes(sorted_by: str, rates: RatesSnapshot) -> bool:
     return sorted_by == BYTES and bool(rates.in_bytes.topics.slots)
 
 
-def rate_columns(spark_width: int, rank: int, *, shows_bytes: bool = False) -> tuple[ColumnSpec, ColumnSpec]:
-    """Return the columns of the message and byte rates. One has the sparklines, and the other has this `rank`."""
+def messages_column(spark_width: int, rank: int, *, shows_bytes: bool) -> ColumnSpec:
+    """Return the message rate column beside a `bytes_column`. The one without the sparklines has this `rank`."""
+    return message_rate_column(0, rank) if shows_bytes and spark_width else message_rate_column(spark_width)
+
+
+def bytes_column(spark_width: int, rank: int, *, shows_bytes: bool) -> ColumnSpec:
+    """Return the byte rate column beside a `messages_column`. The one without the sparklines has this `rank`."""
     if shows_bytes and spark_width:
         drawn = rate_column(BYTES, "BYTES/S", number_width=_BYTES_WIDTH, spark_width=spark_width)
-        return message_rate_column(0, rank), replace(drawn, label="bytes/s")
-    plain = ColumnSpec(BYTES, "BYTES/S", 12, Align.RIGHT, rank=rank, label="bytes/s")
-    return message_rate_column(spark_width), plain
+        return replace(drawn, label="bytes/s")
+    return ColumnSpec(BYTES, "BYTES/S", 12, Align.RIGHT, rank=rank, label="bytes/s")
 
 
 def rate_sort_key(rates: RatesSnapshot, key: str | int | ClusterKey) -> int:

@@ -19,12 +19,6 @@ class HelpPage:
     """The suggested commands, as pairs of a command name and its purpose on this screen."""
 
 
-LEADER: Final = ("LEADER", "the leading broker: 2* is not preferred (/is:non-preferred)")
-REPLICAS: Final = (
-    ("REPLICAS", "2✕ is down, 3! is out of sync, 4? is not responding"),
-    ("ISR", "in-sync replicas / assigned replicas"),
-    ("MIN", "min.insync.replicas: acks=all writes fail with fewer"),
-)
 HEALTH: Final = (
     ("offline", "no leader: reads and writes fail"),
     ("under min ISR", "reads work, but writes with acks=all fail"),

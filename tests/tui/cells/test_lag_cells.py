@@ -7,7 +7,7 @@ import pytest
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE, catch_up_cell, is_keeping_up, status_cell, time_lag_cell
-from ktui.tui.views.groups.rows import group_sort_value
+from ktui.tui.views.groups.rows import time_lag_sort_value
 from ktui.tui.views.groups.view import _group_states
 from tests.tui.group_builders import detail, listed, part
 
@@ -52,7 +52,7 @@ def test_time_lag_is_a_lower_bound_if_the_end_offset_of_a_committed_partition_is
     group = detail("billing", part(0, 100, 500, behind_s=known_s), unreachable)
     assert [time_lag_cell(one).text for one in (group, unreachable, part(2, None, 5))] == [text, "?", ""]
     assert group.behind_s is None
-    assert group_sort_value(group, "behind") == (None if text == "?" else (known_s, 0))
+    assert time_lag_sort_value(group) == (None if text == "?" else (known_s, 0))
 
 
 def test_filters_and_exports_distinguish_an_empty_group_without_lag_from_a_stopped_one() -> None:

@@ -22,6 +22,7 @@ from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
 from ktui.tui.views.topic.summary import summary_lines
 from ktui.tui.views.topics import rows as topics
+from ktui.tui.views.topics.columns import TABLE, TopicSortFacts
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, partition, small, topic
 from tests.tui.rate_builders import busy, rates
@@ -86,7 +87,7 @@ def test_topic_and_partition_rows_show_rates() -> None:
 
 
 def test_sorting_topics_by_rate_puts_unknown_rates_last() -> None:
-    key = topics.sort_key("rate", {}, busy())
+    key = TABLE.sort("rate").key_with(TopicSortFacts(rates=busy()))
     index = run_steps_sync(sort_topics(small().topics, key, is_reversed=False))
     names = [index.name_at(row) for row in range(index.count)]
     assert names == ["payments", "orders", "invoices", "audit.log", "__consumer_offsets"]

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.cordons import is_broker_cordoned
@@ -25,10 +25,14 @@ from ktui.adapters.cluster.problems.node_states import (
     voter_health,
 )
 from ktui.adapters.cluster.stale_sizes import LOG_DIRS, brokers_with_stale_sizes, total_replica_bytes
+from ktui.adapters.latency.model import NOT_MEASURED, LatencySnapshot
 from ktui.adapters.problems.model import Problem
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
+from ktui.tui.cells.columns import Column, Columns, Sort
 from ktui.tui.cells.rates import RateRenderer, SparkWidths
+from ktui.tui.cells.response_times import response_cell, response_column
 from ktui.tui.cells.values import size_cell, time_cell
 from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, rate, signed_percent
 from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL, CORDONED_LABEL
@@ -38,7 +42,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.stale_figures import marked_if_stale
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.charts.share_bar import share_bar
-from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, line
 
 _PERCENT_WIDTH: Final = 5
@@ -67,43 +71,7 @@ def _gauge(value: TextRun, share: float | None, bar_width: int, tone: Tone = Ton
     return (value, TextRun(" "), *share_bar(share, bar_width - 1, tone)) if bar_width else (value,)
 
 
-def columns(
-    spark_width: int, *, has_counters: bool = False, shows_bytes: bool = False
-) -> tuple[ColumnSpec, ...]:
-    """Return the broker table's columns.
-
-    `has_counters` adds the outgoing rate and the idle ratio, which only the brokers' own metrics provide.
-    """
-    disk_width = _PERCENT_WIDTH if disk_bar_width(spark_width) else len(DENIED)
-    metric_columns = (
-        ColumnSpec("bytes-out", "OUT/S", 7, Align.RIGHT, rank=3, label="bytes out/s"),
-        ColumnSpec("idle", "IDLE", 5, Align.RIGHT, rank=4, unit="ratio"),
-    )
-    return (
-        ColumnSpec("id", "ID", 5, Align.RIGHT),
-        ColumnSpec("host", "HOST", 22, grow=True, min_width=15),
-        ColumnSpec("rack", "RACK", 12, min_width=6, rank=7),
-        ColumnSpec("state", "STATE", 14, holds_status=True),
-        ColumnSpec("since", "SINCE", 8, rank=9),
-        _gauge_column(ColumnSpec("leaders", "LEADERS", 7, Align.RIGHT), leaders_bar_width(spark_width)),
-        ColumnSpec("replicas", "REPLICAS", 8, Align.RIGHT, rank=3),
-        ColumnSpec("out", "OUT OF SYNC", 11, Align.RIGHT),
-        ColumnSpec("skew", "LEADER SKEW", 11, Align.RIGHT, rank=6, label="skew", unit="ratio"),
-        ColumnSpec("size", "SIZE", 5, Align.RIGHT, rank=1, unit="bytes"),
-        _gauge_column(
-            ColumnSpec("disk", "DISK", disk_width, Align.RIGHT, rank=1, unit="used ratio"),
-            disk_bar_width(spark_width),
-        ),
-        ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4, unit="bytes"),
-        *rates.rate_columns(spark_width, rank=2, shows_bytes=shows_bytes),
-        *(metric_columns if has_counters else ()),
-        ColumnSpec("version", "VERSION", 10, min_width=7, rank=5),
-    )
-
-
 SPARKS: Final = SparkWidths(0, 10, 14)
-COLUMNS: Final = columns(SPARKS.narrow)
-_COLUMNS_WITH_COUNTERS: Final = columns(SPARKS.narrow, has_counters=True)
 
 LOG_DIRECTORIES: Final = LOG_DIRS
 """The name of the read failure that is reported when a broker's log directories cannot be read."""
@@ -136,65 +104,12 @@ def total_disk_space(directories: Sequence[LogDirUsage] | None) -> BrokerDiskSpa
     return BrokerDiskSpace(sum(total for total, _ in volumes), sum(usable for _, usable in volumes))
 
 
-SORTS: Final = ("id", "leaders", "replicas", "out", "size", "disk", rates.RATE, rates.BYTES)
-GREATEST_FIRST: Final = frozenset(SORTS[1:])
 DISK_USAGE_THRESHOLDS: Final = (0.95, 0.85)
 """The disk usage ratios at which the bar turns critical and warning, respectively."""
 _DAY_S: Final = 86_400
+_UNKNOWN_RANK: Final = 1
+"""The rank of an unknown value, which follows the negated known ones."""
 NO_RATES: Final = RateRenderer(spark_width=SPARKS.narrow)
-
-
-def rows(
-    snapshot: ClusterSnapshot,
-    times: TimeFormatter,
-    now: float,
-    sort: tuple[str, bool] = ("id", False),
-    *,
-    renderer: RateRenderer = NO_RATES,
-    order: Sequence[int] | None = None,
-    problems: Sequence[Problem] = (),
-) -> list[Row]:
-    """Return a row for each broker, including missing brokers.
-
-    The rows follow the broker IDs in `order` if it is given, and `sort` otherwise.
-    """
-    leaders = _LeaderTotals.from_snapshot(snapshot)
-    by_id = {broker.id: broker for broker in snapshot.brokers}
-    ids = sorted_ids(snapshot, sort, renderer) if order is None else order
-    return [
-        _broker_row(snapshot, by_id[broker_id], times, now, leaders, renderer, problems) for broker_id in ids
-    ]
-
-
-def sorted_ids(
-    snapshot: ClusterSnapshot, sort: tuple[str, bool], renderer: RateRenderer = NO_RATES
-) -> list[int]:
-    """Return the broker IDs sorted by a column: ascending for the ID and descending for others, unless reversed."""
-    column, is_reversed = sort
-
-    def sort_key(broker: Broker) -> tuple[float, int]:
-        if column == rates.RATE:
-            return rates.rate_sort_key(renderer.rates, broker.id), broker.id
-        if column == rates.BYTES:
-            current = renderer.rates.with_lower_bounds.bytes_per_s(broker.id)
-            return -current.per_s if current else 1, broker.id
-        value = _sort_value(snapshot, broker, column)
-        return -value if column in GREATEST_FIRST else value, broker.id
-
-    return [broker.id for broker in sorted(snapshot.brokers, key=sort_key, reverse=is_reversed)]
-
-
-def _sort_value(snapshot: ClusterSnapshot, broker: Broker, column: str) -> float:
-    """Return a broker's numeric value in a sort column, or -1 if its size or disk usage is unknown."""
-    share = snapshot.shares.get(broker.id, BrokerShare())
-    if column == "size":
-        size_bytes = total_replica_bytes(snapshot, broker)
-        return -1.0 if size_bytes is None else size_bytes
-    if column == "disk":
-        disk = total_disk_space(snapshot.sizes.directories.get(broker.id))
-        return -1.0 if disk is None or not disk.total else 1 - disk.usable / disk.total
-    values = {"leaders": share.leaders, "replicas": share.replicas, "out": share.replicas - share.in_sync}
-    return float(values.get(column, broker.id))
 
 
 @frozen
@@ -218,32 +133,39 @@ class _LeaderTotals:
         return TextRun("-" if ratio is None else signed_percent(ratio), Tone.MUTED, value=ratio)
 
 
-def _broker_row(
-    snapshot: ClusterSnapshot,
-    broker: Broker,
-    times: TimeFormatter,
-    now: float,
-    leaders: _LeaderTotals,
-    renderer: RateRenderer,
-    problems: Sequence[Problem],
-) -> Row:
-    health = broker_health(snapshot, broker, problems)
-    cells: dict[str, Cell] = {
-        "id": TextRun(str(broker.id)),
-        "host": TextRun(broker_address(broker)),
-        "rack": TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
-        "state": _state_cell(broker, health, now, is_cordoned=is_broker_cordoned(snapshot, broker.id)),
-        "since": _since_cell(broker, times, now),
-        **_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
-        "size": marked_if_stale(
-            size_cell(total_replica_bytes(snapshot, broker)), broker.id in brokers_with_stale_sizes(snapshot)
-        ),
-        **_disk_cells(snapshot, broker, disk_bar_width(renderer.spark_width)),
-        **_rate_cells(broker.id, renderer),
-        "version": TextRun(safe(broker.release or UNKNOWN), Tone.MUTED),
-    }
-    shown = _COLUMNS_WITH_COUNTERS if renderer.rates.exact else COLUMNS
-    return Row(broker.id, cells_in_order(shown, cells), sign=_broker_symbol(snapshot, broker, health))
+class _Layout(NamedTuple):
+    spark_width: int = SPARKS.narrow
+    has_counters: bool = False
+    shows_bytes: bool = False
+    has_response_times: bool = False
+
+
+class _Shown(NamedTuple):
+    """The broker of a row, with what several of its cells need."""
+
+    broker: Broker
+    health: NodeHealth
+    share: BrokerShare
+    disk: BrokerDiskSpace | None
+    has_stale_sizes: bool
+
+
+class _Context(NamedTuple):
+    snapshot: ClusterSnapshot
+    times: TimeFormatter
+    now: float
+    leaders: _LeaderTotals
+    renderer: RateRenderer
+    latency: LatencySnapshot
+
+
+class _SortFacts(NamedTuple):
+    snapshot: ClusterSnapshot
+    rates: RatesSnapshot
+
+
+type _Sort = Sort[Broker, _SortFacts, float]
+"""The key is a rank, and the smallest comes first."""
 
 
 def broker_address(broker: Broker) -> str:
@@ -311,71 +233,258 @@ def _since_cell(broker: Broker, times: TimeFormatter, now: float) -> TextRun:
     return time_cell(UNKNOWN if at is None else times.short(at, now), at)
 
 
-def _partition_count_cells(
-    snapshot: ClusterSnapshot, broker: Broker, leaders: _LeaderTotals, bar_width: int
-) -> dict[str, Cell]:
-    """Return a broker's LEADERS, REPLICAS, OUT OF SYNC and SKEW cells."""
-    if not snapshot.knows_topics:
-        unknown = TextRun(UNKNOWN)
-        return {
-            "leaders": _gauge(unknown, None, bar_width),
-            "replicas": unknown,
-            "out": unknown,
-            "skew": unknown,
-        }
-    share = snapshot.shares.get(broker.id, BrokerShare())
-    out_of_sync = share.replicas - share.in_sync
-    is_up = broker.state is BrokerState.UP
-    skew = leaders.skew(share.leaders) if is_up else TextRun("-", Tone.MUTED)
-    leader_share = share.leaders / leaders.most if leaders.most else 0.0
-    led = None if may_lead_unseen(snapshot, broker.id) else share.leaders
-    return {
-        "leaders": _gauge(TextRun(number(led), value=led), leader_share, bar_width),
-        "replicas": TextRun(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
-        "out": TextRun(
-            number(out_of_sync) if snapshot.knows_replicas else UNKNOWN,
-            Tone.WARN if out_of_sync else Tone.MUTED,
-        ),
-        "skew": skew,
-    }
+def _response_spark_width(spark_width: int) -> int:
+    return max(3, spark_width // 2)
 
 
-def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> dict[str, Cell]:
-    """Return a broker's disk usage and free space cells."""
-    directories: Mapping[int, Sequence[LogDirUsage]] = snapshot.sizes.directories
-    disk = total_disk_space(directories.get(broker.id)) if broker.state is BrokerState.UP else None
-    if disk is None:
-        mark = missing_value_text(snapshot, LOG_DIRECTORIES, broker_location(broker.id))
-        text = mark.rjust(_PERCENT_WIDTH).ljust(_PERCENT_WIDTH + bar_width) if bar_width else mark
-        return {"disk": TextRun(text, Tone.MUTED), "free": TextRun(UNKNOWN, Tone.MUTED)}
-    used = 1 - disk.usable / disk.total if disk.total else 0.0
-    tone = (
-        Tone.BAD
-        if used >= DISK_USAGE_THRESHOLDS[0]
-        else Tone.WARN
-        if used >= DISK_USAGE_THRESHOLDS[1]
-        else Tone.GOOD
+def _share_of(broker: Broker, snapshot: ClusterSnapshot) -> BrokerShare:
+    return snapshot.shares.get(broker.id, BrokerShare())
+
+
+def _leaders_cell(row: _Shown, context: _Context) -> Cell:
+    bar_width = leaders_bar_width(context.renderer.spark_width)
+    if not context.snapshot.knows_topics:
+        return _gauge(TextRun(UNKNOWN), None, bar_width)
+    most = context.leaders.most
+    led = None if may_lead_unseen(context.snapshot, row.broker.id) else row.share.leaders
+    return _gauge(TextRun(number(led), value=led), row.share.leaders / most if most else 0.0, bar_width)
+
+
+def _replicas_cell(row: _Shown, context: _Context) -> Cell:
+    is_known = context.snapshot.knows_topics and context.snapshot.knows_replicas
+    return TextRun(number(row.share.replicas) if is_known else UNKNOWN)
+
+
+def _out_of_sync_cell(row: _Shown, context: _Context) -> Cell:
+    if not context.snapshot.knows_topics:
+        return TextRun(UNKNOWN)
+    count = row.share.replicas - row.share.in_sync
+    return TextRun(
+        number(count) if context.snapshot.knows_replicas else UNKNOWN, Tone.WARN if count else Tone.MUTED
     )
-    is_stale = broker.id in brokers_with_stale_sizes(snapshot)
-    cell = _gauge(marked_if_stale(TextRun(disk.used_percent, value=used), is_stale), used, bar_width, tone)
-    return {"disk": cell, "free": marked_if_stale(size_cell(disk.usable, Tone.MUTED), is_stale)}
 
 
-def _rate_cells(broker: int, renderer: RateRenderer) -> dict[str, Cell]:
-    """Return a broker's message and byte rate cells, plus outgoing rate and idle ratio if broker metrics exist."""
-    cells: dict[str, Cell] = {
-        rates.RATE: renderer.cell(broker),
-        rates.BYTES: renderer.byte_cell(broker),
-    }
-    if not renderer.rates.exact:
-        return cells
-    out = renderer.rates.bytes_out_per_s(broker)
-    idle = renderer.rates.handler_idle(broker)
-    return {
-        **cells,
-        "bytes-out": TextRun(rate(out), Tone.MUTED, value=None if out is None else round(out)),
-        "idle": TextRun(UNKNOWN if idle is None else f"{100 * idle:.0f}%", Tone.MUTED, value=idle),
-    }
+def _out_of_sync_rank(broker: Broker, facts: _SortFacts) -> float:
+    share = _share_of(broker, facts.snapshot)
+    return share.in_sync - share.replicas
+
+
+def _skew_cell(row: _Shown, context: _Context) -> Cell:
+    if not context.snapshot.knows_topics:
+        return TextRun(UNKNOWN)
+    is_up = row.broker.state is BrokerState.UP
+    return context.leaders.skew(row.share.leaders) if is_up else TextRun("-", Tone.MUTED)
+
+
+def _size_rank(broker: Broker, facts: _SortFacts) -> float:
+    size_bytes = total_replica_bytes(facts.snapshot, broker)
+    return _UNKNOWN_RANK if size_bytes is None else -size_bytes
+
+
+def _disk_spec(layout: _Layout) -> ColumnSpec:
+    bar_width = disk_bar_width(layout.spark_width)
+    width = _PERCENT_WIDTH if bar_width else len(DENIED)
+    return _gauge_column(ColumnSpec("disk", "DISK", width, Align.RIGHT, rank=1, unit="used ratio"), bar_width)
+
+
+def _disk_cell(row: _Shown, context: _Context) -> Cell:
+    bar_width = disk_bar_width(context.renderer.spark_width)
+    if (disk := row.disk) is None:
+        mark = missing_value_text(context.snapshot, LOG_DIRECTORIES, broker_location(row.broker.id))
+        text = mark.rjust(_PERCENT_WIDTH).ljust(_PERCENT_WIDTH + bar_width) if bar_width else mark
+        return TextRun(text, Tone.MUTED)
+    used = 1 - disk.usable / disk.total if disk.total else 0.0
+    critical, warning = DISK_USAGE_THRESHOLDS
+    tone = Tone.BAD if used >= critical else Tone.WARN if used >= warning else Tone.GOOD
+    percentage = marked_if_stale(TextRun(disk.used_percent, value=used), row.has_stale_sizes)
+    return _gauge(percentage, used, bar_width, tone)
+
+
+def _disk_rank(broker: Broker, facts: _SortFacts) -> float:
+    disk = total_disk_space(facts.snapshot.sizes.directories.get(broker.id))
+    return _UNKNOWN_RANK if disk is None or not disk.total else disk.usable / disk.total - 1
+
+
+def _free_cell(row: _Shown, _: _Context) -> Cell:
+    if row.disk is None:
+        return TextRun(UNKNOWN, Tone.MUTED)
+    return marked_if_stale(size_cell(row.disk.usable, Tone.MUTED), row.has_stale_sizes)
+
+
+def _byte_rate_rank(broker: Broker, facts: _SortFacts) -> float:
+    current = facts.rates.with_lower_bounds.bytes_per_s(broker.id)
+    return -current.per_s if current else _UNKNOWN_RANK
+
+
+def _bytes_out_cell(row: _Shown, context: _Context) -> Cell:
+    out = context.renderer.rates.bytes_out_per_s(row.broker.id)
+    return TextRun(rate(out), Tone.MUTED, value=None if out is None else round(out))
+
+
+def _idle_cell(row: _Shown, context: _Context) -> Cell:
+    idle = context.renderer.rates.handler_idle(row.broker.id)
+    return TextRun(UNKNOWN if idle is None else f"{100 * idle:.0f}%", Tone.MUTED, value=idle)
+
+
+TABLE: Final[Columns[_Shown, _Context, _Layout, _Sort]] = Columns(
+    Column(
+        ColumnSpec("id", "ID", 5, Align.RIGHT),
+        lambda row, _: TextRun(str(row.broker.id)),
+        sort=Sort(lambda broker, _: broker.id, is_descending=False),
+    ),
+    Column(
+        ColumnSpec("host", "HOST", 22, grow=True, min_width=15),
+        lambda row, _: TextRun(broker_address(row.broker)),
+    ),
+    Column(
+        ColumnSpec("rack", "RACK", 12, min_width=6, rank=7),
+        lambda row, _: TextRun(safe(row.broker.rack) if row.broker.rack else "-", Tone.MUTED),
+    ),
+    Column(
+        ColumnSpec("state", "STATE", 14, holds_status=True),
+        lambda row, context: _state_cell(
+            row.broker,
+            row.health,
+            context.now,
+            is_cordoned=is_broker_cordoned(context.snapshot, row.broker.id),
+        ),
+    ),
+    Column(
+        ColumnSpec("since", "SINCE", 8, rank=9),
+        lambda row, context: _since_cell(row.broker, context.times, context.now),
+    ),
+    Column(
+        lambda layout: response_column(_response_spark_width(layout.spark_width)),
+        lambda row, context: response_cell(
+            context.latency.brokers.get(row.broker.id), _response_spark_width(context.renderer.spark_width)
+        ),
+        help="median time of a small request; no disk or replication",
+        shown_if=lambda layout: layout.has_response_times,
+    ),
+    Column(
+        lambda layout: _gauge_column(
+            ColumnSpec("leaders", "LEADERS", 7, Align.RIGHT), leaders_bar_width(layout.spark_width)
+        ),
+        _leaders_cell,
+        help="partitions that the broker leads; REPLICAS: all it hosts",
+        sort=Sort(lambda broker, facts: -_share_of(broker, facts.snapshot).leaders),
+    ),
+    Column(
+        ColumnSpec("replicas", "REPLICAS", 8, Align.RIGHT, rank=3),
+        _replicas_cell,
+        sort=Sort(lambda broker, facts: -_share_of(broker, facts.snapshot).replicas),
+    ),
+    Column(
+        ColumnSpec("out", "OUT OF SYNC", 11, Align.RIGHT),
+        _out_of_sync_cell,
+        help="replicas on this broker that are not in the ISR",
+        sort=Sort(_out_of_sync_rank),
+    ),
+    Column(
+        ColumnSpec("skew", "LEADER SKEW", 11, Align.RIGHT, rank=6, label="skew", unit="ratio"),
+        _skew_cell,
+        help="how far the broker's leader count is from the average",
+    ),
+    Column(
+        ColumnSpec("size", "SIZE", 5, Align.RIGHT, rank=1, unit="bytes"),
+        lambda row, context: marked_if_stale(
+            size_cell(total_replica_bytes(context.snapshot, row.broker)), row.has_stale_sizes
+        ),
+        help="total size of the broker's replicas",
+        sort=Sort(_size_rank),
+    ),
+    Column(
+        _disk_spec,
+        _disk_cell,
+        terms=(("DISK FREE", "disk usage and free space of the log directories"),),
+        sort=Sort(_disk_rank),
+    ),
+    Column(ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4, unit="bytes"), _free_cell),
+    Column(
+        lambda layout: rates.messages_column(layout.spark_width, rank=2, shows_bytes=layout.shows_bytes),
+        lambda row, context: context.renderer.cell(row.broker.id),
+        sort=Sort(lambda broker, facts: rates.rate_sort_key(facts.rates, broker.id)),
+    ),
+    Column(
+        lambda layout: rates.bytes_column(layout.spark_width, rank=2, shows_bytes=layout.shows_bytes),
+        lambda row, context: context.renderer.byte_cell(row.broker.id),
+        sort=Sort(_byte_rate_rank),
+    ),
+    Column(
+        ColumnSpec("bytes-out", "OUT/S", 7, Align.RIGHT, rank=3, label="bytes out/s"),
+        _bytes_out_cell,
+        shown_if=lambda layout: layout.has_counters,
+    ),
+    Column(
+        ColumnSpec("idle", "IDLE", 5, Align.RIGHT, rank=4, unit="ratio"),
+        _idle_cell,
+        shown_if=lambda layout: layout.has_counters,
+    ),
+    Column(
+        ColumnSpec("version", "VERSION", 10, min_width=7, rank=5),
+        lambda row, _: TextRun(safe(row.broker.release or UNKNOWN), Tone.MUTED),
+    ),
+    layout=_Layout(),
+)
+COLUMNS: Final = TABLE.specs()
+
+
+def columns(
+    spark_width: int,
+    *,
+    has_counters: bool = False,
+    shows_bytes: bool = False,
+    has_response_times: bool = False,
+) -> tuple[ColumnSpec, ...]:
+    """Return the broker table's columns.
+
+    `has_counters` adds the outgoing rate and the idle ratio, which only the brokers' own metrics provide. A replay
+    has no response times.
+    """
+    return TABLE.specs(_Layout(spark_width, has_counters, shows_bytes, has_response_times))
+
+
+def rows(
+    snapshot: ClusterSnapshot,
+    times: TimeFormatter,
+    now: float,
+    sort: tuple[str, bool] = ("id", False),
+    *,
+    renderer: RateRenderer = NO_RATES,
+    order: Sequence[int] | None = None,
+    problems: Sequence[Problem] = (),
+    latency: LatencySnapshot = NOT_MEASURED,
+) -> list[Row]:
+    """Return a row for each broker, including missing brokers.
+
+    The rows follow the broker IDs in `order` if it is given, and `sort` otherwise.
+    """
+    context = _Context(snapshot, times, now, _LeaderTotals.from_snapshot(snapshot), renderer, latency)
+    layout = _Layout(has_counters=bool(renderer.rates.exact), has_response_times=bool(latency.brokers))
+    stale = brokers_with_stale_sizes(snapshot)
+
+    def row(broker: Broker) -> Row:
+        health = broker_health(snapshot, broker, problems)
+        is_up = broker.state is BrokerState.UP
+        disk = total_disk_space(snapshot.sizes.directories.get(broker.id)) if is_up else None
+        shown = _Shown(broker, health, _share_of(broker, snapshot), disk, broker.id in stale)
+        return Row(
+            broker.id, TABLE.cells(shown, context, layout), sign=_broker_symbol(snapshot, broker, health)
+        )
+
+    by_id = {broker.id: broker for broker in snapshot.brokers}
+    ids = sorted_ids(snapshot, sort, renderer) if order is None else order
+    return [row(by_id[broker_id]) for broker_id in ids]
+
+
+def sorted_ids(
+    snapshot: ClusterSnapshot, sort: tuple[str, bool], renderer: RateRenderer = NO_RATES
+) -> list[int]:
+    """Return the broker IDs sorted by a column: ascending for the ID and descending for others, unless reversed."""
+    column, is_reversed = sort
+    rank = TABLE.sort(column).key_with(_SortFacts(snapshot, renderer.rates))
+    ordered = sorted(snapshot.brokers, key=lambda broker: (rank(broker), broker.id), reverse=is_reversed)
+    return [broker.id for broker in ordered]
 
 
 def title(snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> Line:

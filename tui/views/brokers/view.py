@@ -21,7 +21,6 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rate_sparklines import with_span
 from ktui.tui.cells.rates import RATE, RateRenderer, draws_bytes
-from ktui.tui.cells.response_times import response_cell, response_column
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.lists.name_filter import NameFilter
@@ -40,10 +39,9 @@ from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
-from ktui.widgets.tables.rows import Row, RowModel, TupleModel
+from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
-_RESPONSE_AT: Final = [column.key for column in brokers.COLUMNS].index("leaders")
 _MIN_HEIGHT_FOR_MAP: Final = 14
 _MIN_LINES_FOR_ALL_PANES: Final = 28
 """The terminal height below which the map takes the place of the table and the details while it is active."""
@@ -60,12 +58,7 @@ class BrokersView(DetailedTableView):
     ABOUT = HelpPage(
         "Broker states, the active controller and the balance of load.",
         (
-            ("RESPONSE", "median time of a small request; no disk or replication"),
-            ("LEADERS", "partitions that the broker leads; REPLICAS: all it hosts"),
-            ("OUT OF SYNC", "replicas on this broker that are not in the ISR"),
-            ("LEADER SKEW", "how far the broker's leader count is from the average"),
-            ("SIZE", "total size of the broker's replicas"),
-            ("DISK FREE", "disk usage and free space of the log directories"),
+            *brokers.TABLE.legend(),
             ("● ■ ·", "map: leader, leader that is not preferred, in sync"),
             ("! ✕ → ?", "map: out of sync, down, being added, unknown"),
             ("━━──", "map: leaders and followers, scaled to fit the column"),
@@ -98,8 +91,8 @@ class BrokersView(DetailedTableView):
     }
     SPARKS = brokers.SPARKS
     COLUMNS = brokers.COLUMNS
-    SORTS = brokers.SORTS
-    GREATEST_FIRST = brokers.GREATEST_FIRST
+    SORTS = brokers.TABLE.sort_keys(initial="id")
+    GREATEST_FIRST = brokers.TABLE.greatest_first
     HAS_FILTER = False
     SHOWS_PROBES = True
     CAN_MARK = True
@@ -278,15 +271,9 @@ class BrokersView(DetailedTableView):
             renderer=renderer,
             order=order,
             problems=state.problems.problems,
+            latency=self.cluster_state.latency,
         )
-        return TupleModel([*map(self._with_response_time, rows, order, strict=False)])
-
-    def _with_response_time(self, row: Row, broker: int) -> Row:
-        """Insert the RESPONSE cell, unless nothing is measured, as in a replay."""
-        if not (measured := self.cluster_state.latency.brokers):
-            return row
-        cell = response_cell(measured.get(broker), _response_spark_width(self.spark_width))
-        return replace(row, cells=(*row.cells[:_RESPONSE_AT], cell, *row.cells[_RESPONSE_AT:]))
+        return TupleModel(rows)
 
     def _stable_order(self, renderer: RateRenderer) -> Sequence[int]:
         """Return the broker IDs in sort order. An order by rate is reused for a while, so that rows do not jump."""
@@ -308,23 +295,24 @@ class BrokersView(DetailedTableView):
         """Return the columns. RESPONSE takes the space that ID and STATE do not need while all brokers are up."""
         rates = self.state.rates
         shows_bytes = draws_bytes(self.sort[0], self.state.rates)
-        specs = brokers.columns(spark_width, has_counters=bool(rates.exact), shows_bytes=shows_bytes)
-        columns = list(with_span(specs, rates.in_bytes if shows_bytes else rates, spark_width))
-        if measured := self.cluster_state.latency.brokers:
-            snapshot = self.state.snapshot
-            response = response_column(_response_spark_width(spark_width))
-            if all(
-                broker_health(snapshot, broker, self.state.problems.problems).is_up
-                for broker in snapshot.brokers
-            ):
-                has_cordon = any(is_broker_cordoned(snapshot, broker.id) for broker in snapshot.brokers)
-                state = CORDONED_LABEL if has_cordon else "STATE"
-                widths = {"id": max(3, len(str(max(measured)))), "state": len(state)}
-                columns = [replace(each, width=widths.get(each.key, each.width)) for each in columns]
-            else:
-                response = replace(response, rank=2)
-            columns.insert(_RESPONSE_AT, response)
-        return tuple(columns)
+        measured = self.cluster_state.latency.brokers
+        specs = brokers.columns(
+            spark_width,
+            has_counters=bool(rates.exact),
+            shows_bytes=shows_bytes,
+            has_response_times=bool(measured),
+        )
+        columns = with_span(specs, rates.in_bytes if shows_bytes else rates, spark_width)
+        if not measured:
+            return columns
+        snapshot = self.state.snapshot
+        problems = self.state.problems.problems
+        if not all(broker_health(snapshot, broker, problems).is_up for broker in snapshot.brokers):
+            return tuple(replace(each, rank=2) if each.key == "response" else each for each in columns)
+        has_cordon = any(is_broker_cordoned(snapshot, broker.id) for broker in snapshot.brokers)
+        state = CORDONED_LABEL if has_cordon else "STATE"
+        widths = {"id": max(3, len(str(max(measured)))), "state": len(state)}
+        return tuple(replace(each, width=widths.get(each.key, each.width)) for each in columns)
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's commands, with the diagnosis first while a broker is slow."""
@@ -432,7 +420,3 @@ class BrokersView(DetailedTableView):
 
 def _details_height(free: int) -> int:
     return max(_MIN_DETAILS_HEIGHT, round(_DETAILS_SHARE * free))
-
-
-def _response_spark_width(spark_width: int) -> int:
-    return max(3, spark_width // 2)

@@ -48,15 +48,7 @@ class GroupListView(DetailedTableView):
 
     ABOUT = HelpPage(
         "Consumer groups and their lag.",
-        (
-            ("STATE", "keeping up, STUCK, …; see Consumer groups below"),
-            ("TIME LAG", "the age of the first unconsumed record"),
-            ("LAG", "the number of records after the committed offsets"),
-            ("TREND", "how fast the lag grows (+) or shrinks (-)"),
-            ("CONSUMED", "records per second that the group consumes"),
-            ("PRODUCED", "records per second produced to its partitions"),
-            ("CATCH-UP", "time to catch up at this rate; never if the lag grows"),
-        ),
+        rows.TABLE.legend(),
         (
             ("open", "show the group's partitions and members"),
             ("diagnose", "find out why the group is lagging"),
@@ -75,9 +67,9 @@ class GroupListView(DetailedTableView):
         "mark": "mark",
     }
     COLUMNS = rows.COLUMNS
-    SORTS = rows.SORTS
+    SORTS = rows.TABLE.sort_keys(initial="behind")
     _HAS_PRIORITY_ORDER = True
-    GREATEST_FIRST = rows.GREATEST_FIRST
+    GREATEST_FIRST = rows.TABLE.greatest_first
     SPARKS = rows.SPARKS
     CAN_MARK = True
     _ROWS = Kind.GROUP
@@ -97,7 +89,7 @@ class GroupListView(DetailedTableView):
             replace(column, width=max(column.width, self._lag_width), min_width=self._lag_width)
             if column.key == "lag" and self._lag_width > column.narrowest_width
             else column
-            for column in rows.columns(spark_width)
+            for column in rows.TABLE.specs(spark_width)
         )
 
     def _fit_lag_column(self, model: rows.GroupRows) -> None:

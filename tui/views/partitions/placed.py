@@ -14,8 +14,9 @@ from ktui.tui.lists.selection import PartitionSelector
 from ktui.tui.subject import Kind, Subject
 from ktui.tui.text.formats import ids
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
+from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.page_tab import PageTabView
+from ktui.tui.views.partitions.rows import LEADER_HELP, REPLICAS_HELP
 from ktui.tui.views.partitions.view import PartitionTableView
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
@@ -28,7 +29,7 @@ class PlacedPartitionsView(PageTabView, PartitionTableView):
 
     ABOUT = HelpPage(
         "The partitions behind a cell of the placement map.",
-        (LEADER, *REPLICAS, *HEALTH),
+        (*LEADER_HELP, *REPLICAS_HELP, *HEALTH),
         (("open", "open the partition's topic"), ("elect", "elect preferred leaders")),
     )
 

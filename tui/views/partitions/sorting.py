@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import DiskSizes
@@ -12,19 +12,18 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import ITEMS_PER_STEP, Steps
-from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.cells.rates import RATE
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
-from ktui.tui.lists.partition_health import out_of_sync_counts, severity_ranks
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
-from ktui.tui.views.partitions.rows import SIZE
 from ktui.widgets.tables.names import NameParts
 
 PartitionSortKey = Callable[[Topic], Sequence[int]]
+"""A function that ranks all partitions of a topic at once. The smallest rank comes first."""
 OrderEntry = tuple[int, str, int]
 """A sort value, a topic name and a partition index."""
 
 _RANKED_REPLICAS: Final = 5
+_BATCH_SIZE: Final = 500
 
 
 @lru_cache(maxsize=65_536)
@@ -34,22 +33,13 @@ def _replicas_rank(replica_set: int) -> int:
     return sum((broker + 1) << 32 * shift for shift, broker in enumerate(reversed(brokers)))
 
 
-SORTS: Final[dict[str, PartitionSortKey]] = {
-    "partition": lambda topic: range(topic.partition_count),
-    "replicas": lambda topic: [*map(_replicas_rank, column(topic.table, Column.REPLICAS))],
-    "min": lambda topic: [topic.settings.min_isr or 0] * topic.partition_count,
-    "health": severity_ranks,
-    "leader": lambda topic: column(topic.table, Column.LEADER),
-    "isr": lambda topic: [-missing for missing in out_of_sync_counts(topic)],
-    "epoch": lambda topic: [-epoch for epoch in column(topic.table, Column.LEADER_EPOCH)],
-}
-"""The sort key of each column, which returns one value per partition of a topic, sorted ascending.
+class PartitionSortFacts(NamedTuple):
+    """The data needed to sort partitions, besides their topics."""
 
-Sorting by topic needs no key, because the index is already in that order.
-"""
-
-GREATEST_FIRST: Final = frozenset({"health", "epoch", SIZE, RATE})
-_BATCH_SIZE: Final = 500
+    sizes: DiskSizes = DiskSizes()
+    rates: RatesSnapshot = EMPTY_RATES
+    broker: int | None = None
+    """The broker whose replica sizes count, or None for the size on each leader."""
 
 
 class OrderedPartitions:
@@ -89,57 +79,56 @@ class OrderedPartitions:
         return OrderedPartitions(self._order, self._sorted_topics, topics, self.names)
 
 
-def size_sort_key(sizes: DiskSizes, broker: int | None) -> PartitionSortKey:
-    """Return a sort key that puts the largest partitions first, and unknown sizes after empty partitions.
-
-    The sizes are those of the replicas on `broker`, or of the leaders if it is None.
-    """
-
-    def key(topic: Topic) -> Sequence[int]:
-        broker_ids = (
-            column(topic.table, Column.LEADER) if broker is None else [broker] * topic.partition_count
-        )
-        replica_sizes = (
-            sizes.of_replica(broker_id, topic.name, index) for index, broker_id in enumerate(broker_ids)
-        )
-        return [1 if size is None else -size for size in replica_sizes]
-
-    return key
+def leader_ranks(topic: Topic, _: PartitionSortFacts) -> Sequence[int]:
+    return column(topic.table, Column.LEADER)
 
 
-def rate_sort_key(rates: RatesSnapshot) -> PartitionSortKey:
-    """Return a sort key that puts the busiest partitions first, and unknown rates after idle partitions.
+def replica_ranks(topic: Topic, _: PartitionSortFacts) -> Sequence[int]:
+    return [*map(_replicas_rank, column(topic.table, Column.REPLICAS))]
+
+
+def epoch_ranks(topic: Topic, _: PartitionSortFacts) -> Sequence[int]:
+    return [-epoch for epoch in column(topic.table, Column.LEADER_EPOCH)]
+
+
+def size_ranks(topic: Topic, facts: PartitionSortFacts) -> Sequence[int]:
+    """Rank the largest partitions first, and unknown sizes after empty partitions."""
+    sizes, broker = facts.sizes, facts.broker
+    broker_ids = column(topic.table, Column.LEADER) if broker is None else [broker] * topic.partition_count
+    replica_sizes = (
+        sizes.of_replica(broker_id, topic.name, index) for index, broker_id in enumerate(broker_ids)
+    )
+    return [1 if size is None else -size for size in replica_sizes]
+
+
+def rate_ranks(topic: Topic, facts: PartitionSortFacts) -> Sequence[int]:
+    """Rank the busiest partitions first, and unknown rates after idle partitions.
 
     A partition's own rate is kept only while its topic is visible. The others rank by their topic's average,
     which brings the busy ones into view.
     """
-
-    def key(topic: Topic) -> Sequence[int]:
-        total = rates.with_lower_bounds.per_s(topic.name)
-        average = 1 if total is None else -round(1_000 * total / max(1, topic.partition_count))
-        if topic.name not in rates.partitions:
-            return [average] * topic.partition_count
-        own = (rates.per_s((topic.name, index)) for index in range(topic.partition_count))
-        return [average if per_s is None else -round(1_000 * per_s) for per_s in own]
-
-    return key
+    rates = facts.rates
+    total = rates.with_lower_bounds.per_s(topic.name)
+    average = 1 if total is None else -round(1_000 * total / max(1, topic.partition_count))
+    if topic.name not in rates.partitions:
+        return [average] * topic.partition_count
+    own = (rates.per_s((topic.name, index)) for index in range(topic.partition_count))
+    return [average if per_s is None else -round(1_000 * per_s) for per_s in own]
 
 
 def sort_partitions(
     index: PartitionIndex,
     topics: TopicMap,
-    order: str | PartitionSortKey,
+    key: PartitionSortKey,
     *,
     is_reversed: bool,
     limit: int | None = LIMIT,
 ) -> Steps[OrderedPartitions]:
-    """Incrementally sort the partitions of an index by a column of `SORTS` or by a key function.
+    """Incrementally sort the partitions of an index by a key.
 
     Only the first `limit` partitions are kept, unless it is None.
     """
-    batches = _sort_entry_batches(
-        index, SORTS[order] if isinstance(order, str) else order, -1 if is_reversed else 1
-    )
+    batches = _sort_entry_batches(index, key, -1 if is_reversed else 1)
     found: list[OrderEntry] = yield from smallest_entries(batches, limit)
     keys: list[TopicPartition] = []
     while found:  # Entries are released in steps too, because there may be hundreds of thousands.

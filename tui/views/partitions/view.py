@@ -21,7 +21,7 @@ from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.cells.at_risk import is_outage
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rate_sparklines import with_span
-from ktui.tui.cells.rates import OF_PARTITIONS, RATE
+from ktui.tui.cells.rates import OF_PARTITIONS
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists import partition_filters
 from ktui.tui.lists.cached_order import CachedOrder
@@ -42,20 +42,13 @@ from ktui.tui.subject import Kind, Subject, partition_subject
 from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.brokers import rows as brokers
-from ktui.tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
+from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.page_tab import PageTabView
 from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.partitions.change_marks import ChangeMarks
-from ktui.tui.views.partitions.rows import SIZE
-from ktui.tui.views.partitions.sorting import (
-    GREATEST_FIRST,
-    OrderedPartitions,
-    PartitionSortKey,
-    rate_sort_key,
-    size_sort_key,
-    sort_partitions,
-)
+from ktui.tui.views.partitions.rows import LEADER_HELP, REPLICAS_HELP, SIZE, TABLE
+from ktui.tui.views.partitions.sorting import OrderedPartitions, PartitionSortFacts, sort_partitions
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.columns import GAP
@@ -84,8 +77,8 @@ class PartitionTableView(TableView):
     """The base class for partition tables. Subclasses decide which partitions are listed."""
 
     COLUMNS = partitions.COLUMNS
-    SORTS: ClassVar[tuple[str, ...]] = tuple(column.key for column in partitions.COLUMNS)
-    GREATEST_FIRST = GREATEST_FIRST
+    SORTS = TABLE.sort_keys(initial="topic")
+    GREATEST_FIRST = TABLE.greatest_first
     SPARKS = OF_PARTITIONS
     CAN_MARK = True
     _ROWS = Kind.PARTITION
@@ -159,14 +152,17 @@ class PartitionTableView(TableView):
         if self._lists_worst_first and isinstance(index, AllPartitions | SelectedPartitions):
             index = yield from self._worst_first.order(index, lasting_stalls(snapshot))
         elif column != "topic":
-            sort = partial(sort_partitions, index, topics, self._sort_key(column), is_reversed=is_descending)
+            declared = TABLE.sort(column)
+            facts = PartitionSortFacts(snapshot.sizes, self.state.rates, self.size_broker)
+            sort = partial(
+                sort_partitions, index, topics, declared.key_with(facts), is_reversed=is_descending
+            )
             # Including the count forces an immediate re-sort when the set of partitions changes.
             criteria = (self.sort, self.name_filter.text, filter_key, index.count)
-            revision = {SIZE: snapshot.sizes.revision, RATE: self.state.rates.revision}.get(column, 0)
             index = (
                 yield from sort(limit=None)
                 if is_complete
-                else self._order.order(criteria, topics, revision, sort)
+                else self._order.order(criteria, topics, declared.revision(facts), sort)
             )
             is_descending = False
         self._change_marks.compare(self._visible_partitions(), snapshot.topics)
@@ -180,12 +176,6 @@ class PartitionTableView(TableView):
             mutes_risks=is_outage(snapshot),
         )
         return partitions.PartitionRows(index, context, is_reversed=is_descending)
-
-    def _sort_key(self, column: str) -> str | PartitionSortKey:
-        """Return the order for `sort_partitions`, which is a function if the values are not in the metadata."""
-        if column == SIZE:
-            return size_sort_key(self.state.snapshot.sizes, self.size_broker)
-        return rate_sort_key(self.state.rates) if column == RATE else column
 
     def _selector_for(self, named: tuple[str, int] | None) -> PartitionSelector:
         """Create the screen's selector, narrowed to the partitions that pass the filter."""
@@ -295,13 +285,7 @@ class PartitionsView(PartitionTableView):
 
     ABOUT = HelpPage(
         "The leader, replicas and ISR of every partition.",
-        (
-            LEADER,
-            *REPLICAS,
-            ("EPOCH", "leader epoch: increases with each leader election"),
-            ("SIZE", "size of the leader's replica"),
-            *HEALTH,
-        ),
+        (*TABLE.legend(), *HEALTH),
         (
             ("open", "open the partition's topic"),
             ("only-problems", "show only unhealthy partitions"),
@@ -372,7 +356,7 @@ class BrokerPartitionsView(PageTabView, PartitionTableView):
 
     ABOUT = HelpPage(
         "The replicas on one broker and the disk space they use.",
-        (LEADER, *REPLICAS, ("SIZE", "size of the replica on this broker"), *HEALTH),
+        (*LEADER_HELP, *REPLICAS_HELP, ("SIZE", "size of the replica on this broker"), *HEALTH),
         (
             ("next-tab", "switch to the broker's configs or log levels"),
             ("leaders-only", "show only the partitions that this broker leads"),

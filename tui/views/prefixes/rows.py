@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.partition_states import State
 from ktui.adapters.cluster.problems.stalls import Stalls
@@ -11,36 +11,19 @@ from ktui.adapters.cluster.stale_sizes import has_stale_size
 from ktui.adapters.rates.keys import BytesRate
 from ktui.adapters.topic_totals.totals import STATES_WORST_FIRST, TopicGroup
 from ktui.frozen import frozen
-from ktui.tui.cells.rates import BYTES, RATE, RateRenderer, rate_columns
+from ktui.tui.cells.columns import Column, Columns, Sort
+from ktui.tui.cells.rates import BYTES_HELP, MESSAGES_HELP, RateRenderer, bytes_column, messages_column
 from ktui.tui.text.formats import number
 from ktui.tui.text.partition_states import summary_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.stale_figures import marked_if_stale
 from ktui.tui.text.totals import total_size_text
 from ktui.widgets.tables.names import NamedRows, NameParts
-from ktui.widgets.tables.rows import Row, cells_in_order
-from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun
 
 _MIN_NAME_WIDTH: Final = 16
 HEALTH_WIDTH: Final = 20
-
-
-def columns(
-    spark_width: int, name_width: int = 40, health_width: int = HEALTH_WIDTH, *, shows_bytes: bool = False
-) -> tuple[ColumnSpec, ...]:
-    least = min(_MIN_NAME_WIDTH, name_width)
-    return (
-        ColumnSpec("name", "PREFIX", name_width, min_width=least, holds_names=True),
-        ColumnSpec("topics", "TOPICS", 7, Align.RIGHT),
-        ColumnSpec("partitions", "PART", 7, Align.RIGHT, rank=1),
-        ColumnSpec("health", " HEALTH", health_width + 1, min_width=min(13, health_width + 1)),
-        *rate_columns(spark_width, rank=2, shows_bytes=shows_bytes),
-        ColumnSpec("size", "SIZE", 7, Align.RIGHT, unit="bytes"),
-    )
-
-
-COLUMNS: Final = columns(8)
-SORTS: Final = (RATE, *(column.key for column in COLUMNS if column.key != RATE))
 
 
 @frozen
@@ -56,6 +39,98 @@ class PrefixFigures:
     """Sums a group's byte rate, which only the visible rows need unless they are sorted by it."""
 
 
+class PrefixLayout(NamedTuple):
+    """What the widths of the columns depend on."""
+
+    spark_width: int = 8
+    name_width: int = 40
+    health_width: int = HEALTH_WIDTH
+    shows_bytes: bool = False
+
+
+class _Context(NamedTuple):
+    figures: PrefixFigures
+    rates: RateRenderer
+
+
+def _health_cell(group: TopicGroup, context: _Context) -> TextRun:
+    health = summary_text(group.health(context.figures.stalls))
+    return TextRun(
+        f" {health.text}", health.tone
+    )  # The space separates it from the previous column's number.
+
+
+def _severity(group: TopicGroup, figures: PrefixFigures) -> float:
+    state, partitions = group.health(figures.stalls)
+    return -STATES_WORST_FIRST.index(state) * 1e9 + partitions
+
+
+def _size_cell(group: TopicGroup, context: _Context) -> TextRun:
+    total = context.figures.sizes[group.label]
+    stale = context.figures.stale_brokers
+    if total is None:
+        return TextRun(context.figures.size_unknown, value=None)
+    is_stale = bool(stale) and any(has_stale_size(topic, stale) for topic in group.topics)
+    return marked_if_stale(TextRun(total_size_text(total), value=total), is_stale)
+
+
+TABLE: Final[Columns[TopicGroup, _Context, PrefixLayout, Sort[TopicGroup, PrefixFigures, float | None]]] = (
+    Columns(
+        Column(
+            lambda layout: ColumnSpec(
+                "name",
+                "PREFIX",
+                layout.name_width,
+                min_width=min(_MIN_NAME_WIDTH, layout.name_width),
+                holds_names=True,
+            ),
+            lambda group, _: TextRun(safe(group.label), value=group.label),
+            help="ends at . _ or -; a topic without a prefix has its own row",
+            is_presorted=True,
+        ),
+        Column(
+            ColumnSpec("topics", "TOPICS", 7, Align.RIGHT),
+            lambda group, _: TextRun(number(len(group.topics))),
+            sort=Sort(lambda group, _: len(group.topics)),
+        ),
+        Column(
+            ColumnSpec("partitions", "PART", 7, Align.RIGHT, rank=1),
+            lambda group, _: TextRun(number(group.partitions)),
+            sort=Sort(lambda group, _: group.partitions),
+        ),
+        Column(
+            lambda layout: ColumnSpec(
+                "health", " HEALTH", layout.health_width + 1, min_width=min(13, layout.health_width + 1)
+            ),
+            _health_cell,
+            help="the worst partition state and its partition count",
+            sort=Sort(_severity),
+        ),
+        Column(
+            lambda layout: messages_column(layout.spark_width, rank=2, shows_bytes=layout.shows_bytes),
+            lambda group, context: context.rates.cell(group.label),
+            help=MESSAGES_HELP,
+            sort=Sort(lambda group, figures: figures.rates[group.label]),
+        ),
+        Column(
+            lambda layout: bytes_column(layout.spark_width, rank=2, shows_bytes=layout.shows_bytes),
+            lambda group, context: context.rates.byte_cell_of(group.label, context.figures.byte_rate(group)),
+            help=BYTES_HELP,
+            sort=Sort(
+                lambda group, figures: current.per_s if (current := figures.byte_rate(group)) else None
+            ),
+        ),
+        Column(
+            ColumnSpec("size", "SIZE", 7, Align.RIGHT, unit="bytes"),
+            _size_cell,
+            help="total size of the leader replicas",
+            sort=Sort(lambda group, figures: figures.sizes[group.label]),
+        ),
+        layout=PrefixLayout(),
+    )
+)
+
+
 def sort_groups(
     groups: Sequence[TopicGroup],
     figures: PrefixFigures,
@@ -67,31 +142,16 @@ def sort_groups(
     """Sort groups that are in order of name. The greatest and worst come first, and unknown values last."""
     if column == "name":
         return list(reversed(groups) if is_reversed else groups)
-
-    def severity(group: TopicGroup) -> float:
-        state, partitions = group.health(figures.stalls)
-        return -STATES_WORST_FIRST.index(state) * 1e9 + partitions
+    sort = TABLE.sort(column)
+    sign = -1 if sort.is_descending != is_reversed else 1
 
     def urgency(group: TopicGroup) -> int:
         rank = STATES_WORST_FIRST.index(group.health(figures.stalls).state)
         return min(rank, STATES_WORST_FIRST.index(State.NOT_LOADED))
 
-    values: Mapping[str, Callable[[TopicGroup], float | None]] = {
-        "topics": lambda group: len(group.topics),
-        "partitions": lambda group: group.partitions,
-        "health": severity,
-        RATE: lambda group: figures.rates[group.label],
-        BYTES: lambda group: current.per_s if (current := figures.byte_rate(group)) else None,
-        "size": lambda group: figures.sizes[group.label],
-    }
-
     def key(group: TopicGroup) -> tuple[int, bool, float]:
-        value = values[column](group)
-        return (
-            urgency(group) if is_worst_first else 0,
-            value is None,
-            (1 if is_reversed else -1) * (value or 0.0),
-        )
+        value = sort.key(group, figures)
+        return urgency(group) if is_worst_first else 0, value is None, sign * (value or 0.0)
 
     return sorted(groups, key=key)
 
@@ -105,8 +165,7 @@ class PrefixRows(NamedRows):
         """`labels` are in order of name, and stay the same object for as long as the groups do."""
         self.groups = groups
         self._labels = labels
-        self._figures = figures
-        self._rates = rates
+        self._context = _Context(figures, rates)
         self._indexes = {group.label: index for index, group in enumerate(groups)}
 
     @property
@@ -121,23 +180,4 @@ class PrefixRows(NamedRows):
 
     def row(self, index: int) -> Row:
         group = self.groups[index]
-        health = summary_text(group.health(self._figures.stalls))
-        cells: dict[str, Cell] = {
-            "name": TextRun(safe(group.label), value=group.label),
-            "topics": TextRun(number(len(group.topics))),
-            "partitions": TextRun(number(group.partitions)),
-            # The space separates it from the previous column's number.
-            "health": TextRun(f" {health.text}", health.tone),
-            RATE: self._rates.cell(group.label),
-            BYTES: self._rates.byte_cell_of(group.label, self._figures.byte_rate(group)),
-            "size": self._size_cell(group),
-        }
-        return Row(group.label, cells_in_order(COLUMNS, cells))
-
-    def _size_cell(self, group: TopicGroup) -> TextRun:
-        total = self._figures.sizes[group.label]
-        stale = self._figures.stale_brokers
-        if total is None:
-            return TextRun(self._figures.size_unknown, value=None)
-        is_stale = bool(stale) and any(has_stale_size(topic, stale) for topic in group.topics)
-        return marked_if_stale(TextRun(total_size_text(total), value=total), is_stale)
+        return Row(group.label, TABLE.cells(group, self._context))

@@ -60,11 +60,7 @@ class PrefixesView(TableView):
     ABOUT = HelpPage(
         "Totals for the topics that share a prefix, such as a team's.",
         (
-            ("PREFIX", "ends at . _ or -; a topic without a prefix has its own row"),
-            ("HEALTH", "the worst partition state and its partition count"),
-            ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
-            ("BYTES/S", "log growth; sort by it for sparklines; ~ est. is estimated"),
-            ("SIZE", "total size of the leader replicas"),
+            *rows.TABLE.legend(),
             ("≥", "a lower bound, because a part of the sum is unknown"),
         ),
         (
@@ -79,9 +75,9 @@ class PrefixesView(TableView):
         "filter": "filter",
         "sort": "sort",
     }
-    COLUMNS = rows.COLUMNS
-    SORTS = rows.SORTS
-    GREATEST_FIRST = frozenset(rows.SORTS) - {"name"}
+    COLUMNS = rows.TABLE.specs()
+    SORTS = rows.TABLE.sort_keys(initial=RATE)
+    GREATEST_FIRST = rows.TABLE.greatest_first
     SPARKS = SparkWidths(12, 30, 45)
     _ROWS = Kind.TOPIC
     _SEARCHED = "topic names"
@@ -212,13 +208,13 @@ class PrefixesView(TableView):
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         health_width = len("HEALTH↓") if are_all_ok(self.state.snapshot) else rows.HEALTH_WIDTH
-        specs = rows.columns(
+        layout = rows.PrefixLayout(
             spark_width,
             self._name_width,
             health_width,
             shows_bytes=draws_bytes(self.sort[0], self.state.rates),
         )
-        return with_span(specs, self._summed, spark_width)
+        return with_span(rows.TABLE.specs(layout), self._summed, spark_width)
 
     @property
     def has_time_dependent_rows(self) -> bool:

@@ -28,6 +28,7 @@ from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topi
 from ktui.tui.text.formats import number
 from ktui.tui.text.partition_states import STATE_TEXTS
 from ktui.tui.views.topics import rows as topic_table
+from ktui.tui.views.topics.columns import TopicRowContext
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.widgets.tables.names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
@@ -74,7 +75,7 @@ class TopicProblemRows(NamedRows):
     def __init__(self, index: OrderedTopics, context: TopicProblemContext) -> None:
         self.index = index
         self._states = context.states
-        self._context = topic_table.TopicRowContext(
+        self._context = TopicRowContext(
             rates=RateRenderer(context.rates), readers=context.readers, stalls=context.states.stalls
         )
 

@@ -41,8 +41,9 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.read_failures import MAX_FAILURE_LINES
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView, heading
-from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
+from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.messages import Navigate, ShowNotification
+from ktui.tui.views.partitions.rows import REPLICAS_HELP
 from ktui.tui.views.problems import by_topic as topic_problems
 from ktui.tui.views.problems import problem_rows
 from ktui.tui.views.problems import rows as problems
@@ -86,7 +87,7 @@ class ProblemsView(DetailedTableView):
             ("▲", "warning: at risk from another failure, or getting worse"),
             ("·", "note: for information only"),
             *HEALTH,
-            *REPLICAS,
+            *REPLICAS_HELP,
         ),
         (
             ("open", "open the affected broker, topic, group or connector"),

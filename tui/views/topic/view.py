@@ -23,14 +23,16 @@ from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.subject import Kind, Subject
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailPanel
-from ktui.tui.views.help_page import LEADER, REPLICAS, HelpPage
+from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.last_writes import LastWriteReader
 from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
+from ktui.tui.views.partitions.rows import LEADER_HELP, REPLICAS_HELP
 from ktui.tui.views.tabbed_view import TAB_STEPS, TabbedView
 from ktui.tui.views.topic.dead_letter_note import DeadLetterNote
 from ktui.tui.views.topic.details import DetailsReader
 from ktui.tui.views.topic.markers_note import MarkersNote
 from ktui.tui.views.topic.partition_details import MIN_HEIGHT, PartitionDetails
+from ktui.tui.views.topic.partition_rows import POLLED_COLUMNS
 from ktui.tui.views.topic.summary import summary_lines, title
 from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
 from ktui.tui.views.topic.tabs.groups import GroupsTab
@@ -59,10 +61,9 @@ class TopicView(TabbedView):
             ("producers", "idempotent producers and their open transactions"),
             ("access", "each principal's permissions and the ACLs behind them"),
             ("keys", "hot keys, skew and record sizes, from a sample"),
-            ("END START", "end offset and log start offset"),
-            ("ELIGIBLE", "replicas that can become leader without data loss"),
-            LEADER,
-            *REPLICAS,
+            *POLLED_COLUMNS.legend(),
+            *LEADER_HELP,
+            *REPLICAS_HELP,
         ),
         (
             ("next-tab", "go to the next tab"),

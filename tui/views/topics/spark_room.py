@@ -12,7 +12,8 @@ from functools import lru_cache
 from typing import Final
 
 from ktui.tui.cells.rates import IN_TABLES, RATE, SparkWidths
-from ktui.tui.views.topics.rows import TopicColumnWidths, columns
+from ktui.tui.views.topics.columns import TopicColumnWidths
+from ktui.tui.views.topics.rows import columns
 from ktui.widgets.tables.columns import GAP, lay_out_with
 from ktui.widgets.tables.name_layout import LONG_NAME, READABLE_WIDTH
 from ktui.widgets.tables.table_lines import GUTTER

@@ -45,6 +45,13 @@ from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.tabbed_view import TAB_STEPS
 from ktui.tui.views.topics import by_prefix, rows
 from ktui.tui.views.topics.byte_changes import ByteChanges
+from ktui.tui.views.topics.columns import (
+    LAST_WRITE_COLUMN,
+    TABLE,
+    TopicColumnWidths,
+    TopicRowContext,
+    TopicSortFacts,
+)
 from ktui.tui.views.topics.config_filter import ConfigFilterReader
 from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
@@ -70,21 +77,7 @@ class TopicsView(DetailedTableView):
 
     ABOUT = HelpPage(
         "Topics with their health, throughput, size and consumer groups.",
-        (
-            ("HEALTH", "the worst partition state and its partition count"),
-            ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
-            ("no past", "the time before ktui started is unknown; enter says why"),
-            ("stopped 7m", "traffic stopped, dropped, surged or started that long ago"),
-            ("paused", "traffic stopped for a while, and has resumed"),
-            ("RF", "replication factor; ▲ the topic cannot lose a broker"),
-            ("GROUPS", "consumer groups, worst first (not standalone consumers)"),
-            ("RETENTION", "retention time; compact keeps each key's latest record"),
-            ("BYTES/S", "log growth; sort by it for sparklines; ~ est. is estimated"),
-            ("SIZE", "total size of the leader replicas"),
-            ("GROWTH/DAY", "bytes written per day, from the last five minutes"),
-            ("LAST WRITE", "latest record timestamp (Kafka 3.0 and later)"),
-            *HEALTH,
-        ),
+        (*TABLE.legend("health", RATE, "rf", "readers", "kept"), *HEALTH),
         (
             ("open", "show topic details"),
             ("show-records", "tail the topic's records"),
@@ -100,8 +93,8 @@ class TopicsView(DetailedTableView):
         "next-tab": "by prefix",
     }  # fmt: skip
     COLUMNS = rows.COLUMNS
-    SORTS = rows.SORTS
-    GREATEST_FIRST = rows.GREATEST_FIRST
+    SORTS = TABLE.sort_keys(initial=RATE)
+    GREATEST_FIRST = TABLE.greatest_first
     CAN_MARK = True
     _ROWS = Kind.TOPIC
     _SEARCHED = "topic names"
@@ -164,7 +157,7 @@ class TopicsView(DetailedTableView):
             index = yield from self._sorted_topic_index(readers, is_complete=is_complete)
         self._totals = yield from self._filtered_totals()
         rates = self.state.rate_renderer(self.spark_width, self._shared_scale_topics)
-        context = rows.TopicRowContext.from_snapshot(snapshot, self.state.problems)
+        context = TopicRowContext.from_snapshot(snapshot, self.state.problems)
         column = None if self._activity_filter else self.sort[0]
         if self._shows_bytes:
             history = yield from self._byte_changes.in_bytes(self.state.rates)
@@ -264,9 +257,9 @@ class TopicsView(DetailedTableView):
         A list that is sorted by last write needs those of all its topics.
         """
         selected = self.current_topic()
-        if self.sort[0] == rows.LAST_WRITE_COLUMN and self._activity_filter is None:
+        if self.sort[0] == LAST_WRITE_COLUMN and self._activity_filter is None:
             self._last_writes.poll_all(self._listed_topics)
-        elif rows.LAST_WRITE_COLUMN in self.table.shown_columns:
+        elif LAST_WRITE_COLUMN in self.table.shown_columns:
             self._last_writes.poll(self.visible_topics())
         elif selected is not None and self.detail_panel.display:
             self._last_writes.poll((selected,))
@@ -339,9 +332,8 @@ class TopicsView(DetailedTableView):
         sizes = snapshot.sizes
         written = self._last_writes.last_writes
         self._rate_ranks.put_first(self._changes_first(rates))
-        key = rows.sort_key(
-            column,
-            sizes.by_topic,
+        facts = TopicSortFacts(
+            sizes,
             rates,
             written=written,
             consumers=consumers,
@@ -349,6 +341,8 @@ class TopicsView(DetailedTableView):
             is_worst_first=not self._has_user_sort,
             stalls=lasting_stalls(snapshot),
         )
+        declared = TABLE.sort(column)
+        key = declared.key_with(facts)
         if is_complete:
             return (yield from sort_topics(topics, key, is_reversed=is_descending, limit=None))
 
@@ -359,14 +353,10 @@ class TopicsView(DetailedTableView):
             self._rate_ranks.keep_places(None if self._has_user_sort else rates)
             return sort_topics(topics, key, is_reversed=is_descending)
 
-        revisions: dict[str, Hashable] = dict.fromkeys(
-            (*_RATE_COLUMNS, rows.LAST_WRITE_COLUMN), rates.revision
-        )
-        revision = (revisions | {"size": sizes.revision, "readers": consumers}).get(column, 0)
         cache_key = self._order_key(column, rates)
         if column in _RATE_COLUMNS and self._has_rate_jumped():
             self._order.expire()
-        return (yield from self._order.order(cache_key, topics, revision, sort))
+        return (yield from self._order.order(cache_key, topics, declared.revision(facts), sort))
 
     def _order_key(self, column: str, rates: RatesSnapshot) -> Hashable:
         """Return a value that changes when the topics must be sorted again at once."""
@@ -374,7 +364,7 @@ class TopicsView(DetailedTableView):
         known = {
             BYTES: rates.record_sizes,
             "day": rates.record_sizes,
-            rows.LAST_WRITE_COLUMN: self._last_writes.last_writes.at_ms,
+            LAST_WRITE_COLUMN: self._last_writes.last_writes.at_ms,
         }
         self._has_seen_traffic |= self.is_untouched and bool(rates.topics.slots)
         if column == RATE and self.is_untouched and self._has_late_rate():
@@ -472,7 +462,7 @@ class TopicsView(DetailedTableView):
         )
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
+        held = TopicColumnWidths.from_snapshot(self.state.snapshot)
         specs = rows.columns(spark_width, held, shows_bytes=self._shows_bytes)
         drawn = self.state.rates.in_bytes if self._shows_bytes else self.state.rates
         sorted_by = RATE if self._shows_bytes else self.sort[0]
@@ -481,7 +471,7 @@ class TopicsView(DetailedTableView):
         )
 
     def _spark_width_at(self, width: int) -> int:
-        held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
+        held = TopicColumnWidths.from_snapshot(self.state.snapshot)
         return fitting_spark_width(width, held, self.sort[0], shows_bytes=self._shows_bytes)
 
     def _matcher(self) -> Matcher:

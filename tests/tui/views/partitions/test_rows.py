@@ -17,14 +17,18 @@ from ktui.tui.cells.partition_cells import (
 )
 from ktui.tui.lists.selection import AllPartitions, PartitionSelector
 from ktui.tui.lists.slices import SlicedRun, run_steps_sync
-from ktui.tui.views.partitions.rows import COLUMNS, PartitionRowContext, PartitionRows, partition_row
-from ktui.tui.views.partitions.sorting import sort_partitions
+from ktui.tui.views.partitions.rows import COLUMNS, TABLE, PartitionRowContext, PartitionRows, partition_row
+from ktui.tui.views.partitions.sorting import PartitionSortFacts, PartitionSortKey, sort_partitions
 from ktui.widgets.text.cells import Tone, as_line, plain
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
 
 STATES = BrokerStates(frozenset({1, 3}))
 CONTEXT = PartitionRowContext(STATES)
 UNREAD = Partition(0, NOT_LOADED, NOT_LOADED, (), (), (), -1)
+
+
+def by(column: str) -> PartitionSortKey:
+    return TABLE.sort(column).key_with(PartitionSortFacts())
 
 
 def texts(row: Partition, context: PartitionRowContext = CONTEXT) -> list[str]:
@@ -122,7 +126,7 @@ def test_table_of_200_000_partitions_looks_up_rows_by_position_and_by_key() -> N
 )
 def test_partitions_are_sorted_by_the_chosen_column(column: str, first: tuple[str, int]) -> None:
     topics = without_broker_2(small()).topics
-    found = run_steps_sync(sort_partitions(AllPartitions(topics), topics, column, is_reversed=False))
+    found = run_steps_sync(sort_partitions(AllPartitions(topics), topics, by(column), is_reversed=False))
     assert found.count == 30
     one, index = found.at(0)
     assert (one.name, index) == first
@@ -132,7 +136,7 @@ def test_partitions_are_sorted_by_the_chosen_column(column: str, first: tuple[st
 def test_looking_up_a_row_does_not_fail_if_its_topic_was_deleted_after_sorting() -> None:
     topics = small().topics
     some = run_steps_sync(PartitionSelector(lambda one: (0,)).select(topics))
-    found = run_steps_sync(sort_partitions(some, topics, "epoch", is_reversed=True))
+    found = run_steps_sync(sort_partitions(some, topics, by("epoch"), is_reversed=True))
     assert found.count == 5
     later = found.over(topics.updated((), ["audit.log"]))
     row = later.row_of(("audit.log", 0))
@@ -144,7 +148,7 @@ def test_looking_up_a_row_does_not_fail_if_its_topic_was_deleted_after_sorting()
 def test_sorting_many_partitions_runs_incrementally_and_keeps_the_first_10_000() -> None:
     snapshot = kraft(large(5_000, 4).topics)
     run = SlicedRun(
-        sort_partitions(AllPartitions(snapshot.topics), snapshot.topics, "leader", is_reversed=True)
+        sort_partitions(AllPartitions(snapshot.topics), snapshot.topics, by("leader"), is_reversed=True)
     )
     slices = 1
     while not run.run_slice(0.0):

@@ -15,12 +15,14 @@ from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import sort_topics
 from ktui.tui.text.partition_states import topic_state_text
 from ktui.tui.views.topics import rows
+from ktui.tui.views.topics.columns import TABLE, TopicSortFacts
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import ColumnSpec, plain
 from tests.tui.builders import DAY_MS, NOW, SETTINGS, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.rate_builders import busy
 
 RATE_UNKNOWN = "?"
+BY_PARTITIONS = TABLE.sort("partitions").key_with(TopicSortFacts())
 CONTEXT = rows.TopicRowContext({"orders": 12 * 1024**3, "invoices": 0})
 
 
@@ -144,7 +146,7 @@ def test_topic_table_model_finds_rows_by_name() -> None:
 )
 def test_topics_are_sorted_by_the_chosen_column(column: str, is_reversed: bool, names: list[str]) -> None:
     snapshot = without_broker_2(small())
-    key = rows.sort_key(column, snapshot.sizes.by_topic)
+    key = TABLE.sort(column).key_with(TopicSortFacts(snapshot.sizes))
     index = run_steps_sync(sort_topics(snapshot.topics, key, is_reversed=is_reversed))
     assert [index.name_at(row) for row in range(index.count)] == names
     assert index.row_of(names[2]) == 2
@@ -152,7 +154,7 @@ def test_topics_are_sorted_by_the_chosen_column(column: str, is_reversed: bool, 
 
 def test_deleted_topic_keeps_its_row_in_the_sorted_list_and_is_labelled_deleted() -> None:
     topics = small().topics
-    index = run_steps_sync(sort_topics(topics, rows.sort_key("partitions", {}), is_reversed=False))
+    index = run_steps_sync(sort_topics(topics, BY_PARTITIONS, is_reversed=False))
     moved = index.over(topics.updated([topic("orders", 50)], ["payments"]))
     assert moved.name_at(0) == "payments"
     assert [plain(cell) for cell in rows.TopicRows(moved, CONTEXT).row(0).cells][4] == " deleted"
@@ -161,9 +163,7 @@ def test_deleted_topic_keeps_its_row_in_the_sorted_list_and_is_labelled_deleted(
 
 @pytest.mark.slow
 def test_sorting_topics_keeps_only_10_000_rows() -> None:
-    index = run_steps_sync(
-        sort_topics(large(12_000, 1).topics, rows.sort_key("partitions", {}), is_reversed=False)
-    )
+    index = run_steps_sync(sort_topics(large(12_000, 1).topics, BY_PARTITIONS, is_reversed=False))
     assert index.count == 10_000
 
 
