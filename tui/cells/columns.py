@@ -55,14 +55,14 @@ class Column[Item, Context, Layout, Order]:
         return self.spec if isinstance(self.spec, ColumnSpec) else self.spec(layout)
 
 
-class Columns[Item, Context, Layout = None, Order: Sort[Any, Any, Any] = Never]:
+class Columns[Item, Context = None, Layout = None, Order: Sort[Any, Any, Any] = Never]:
     """The columns of a table from left to right, from which a screen derives its heading, rows, orders and help."""
 
-    def __init__(self, *columns: Column[Item, Context, Layout, Order], layout: Layout) -> None:
-        """`layout` is the one to use until the screen knows its size and contents."""
+    def __init__(self, *columns: Column[Item, Context, Layout, Order], layout: Layout | None = None) -> None:
+        """`layout` applies until the screen knows its size and contents. Fixed columns need none."""
         self.declared = columns
-        self.layout = layout
-        self._by_key = {column.spec_in(layout).key: column for column in columns}
+        self.layout = cast("Layout", layout)
+        self._by_key = {column.spec_in(self.layout).key: column for column in columns}
         if len(self._by_key) < len(columns):
             raise ValueError("Two columns have the same key.")
 

@@ -9,6 +9,7 @@ from ktui.tui.text.latency import milliseconds
 from ktui.widgets.charts.sparklines import render_sparkline
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
+RESPONSE_HELP: Final = "median time of a small request; no disk or replication"
 _NUMBER_WIDTH: Final = 5
 _MIN_TOP_MS: Final = 3 * SLOW_MS
 """The smallest scale, which keeps a healthy broker's jitter flat."""

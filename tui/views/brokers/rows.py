@@ -32,7 +32,7 @@ from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.columns import Column, Columns, Sort
 from ktui.tui.cells.rates import RateRenderer, SparkWidths
-from ktui.tui.cells.response_times import response_cell, response_column
+from ktui.tui.cells.response_times import RESPONSE_HELP, response_cell, response_column
 from ktui.tui.cells.values import size_cell, time_cell
 from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, rate, signed_percent
 from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL, CORDONED_LABEL
@@ -358,7 +358,7 @@ TABLE: Final[Columns[_Shown, _Context, _Layout, _Sort]] = Columns(
         lambda row, context: response_cell(
             context.latency.brokers.get(row.broker.id), _response_spark_width(context.renderer.spark_width)
         ),
-        help="median time of a small request; no disk or replication",
+        help=RESPONSE_HELP,
         shown_if=lambda layout: layout.has_response_times,
     ),
     Column(

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.groups.causes.finding import Finding, LagCause
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.columns import Column, Columns
 from ktui.tui.cells.values import time_cell
 from ktui.tui.text.console_commands import wrap_around_commands
 from ktui.tui.text.times import TimeFormatter
@@ -15,11 +16,6 @@ from ktui.tui.views.detailed_table import heading
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
-COLUMNS: Final[tuple[ColumnSpec, ...]] = (
-    ColumnSpec("cause", "CAUSE", 30, min_width=26, holds_status=True),
-    ColumnSpec("where", "LOCATION", 24, grow=True, min_width=16),
-    ColumnSpec("since", "SINCE", 8, Align.RIGHT),
-)
 _INDENT: Final = "  "
 _CRITICAL_CAUSES: Final = frozenset(
     {
@@ -32,19 +28,31 @@ _CRITICAL_CAUSES: Final = frozenset(
 )
 
 
+TABLE: Final[Columns[Finding, Callable[[float], str]]] = Columns(
+    Column(
+        ColumnSpec("cause", "CAUSE", 30, min_width=26, holds_status=True),
+        lambda finding, _: TextRun(
+            TITLES[finding.cause], Tone.BAD if finding.cause in _CRITICAL_CAUSES else Tone.WARN
+        ),
+    ),
+    Column(
+        ColumnSpec("where", "LOCATION", 24, grow=True, min_width=16),
+        lambda finding, _: TextRun(format_finding_position(finding)),
+    ),
+    Column(
+        ColumnSpec("since", "SINCE", 8, Align.RIGHT),
+        lambda finding, short: time_cell(
+            "" if finding.since is None else short(finding.since), finding.since
+        ),
+        help="when the cause began, based on the group's commits",
+    ),
+)
+"""The context formats a time."""
+
+
 def rows(found: Sequence[Finding], times: TimeFormatter, now: float) -> list[Row]:
     """Return a row for each finding, keyed by its cause, topic and partition."""
-    return [
-        Row(
-            finding_key(finding),
-            (
-                TextRun(TITLES[finding.cause], Tone.BAD if finding.cause in _CRITICAL_CAUSES else Tone.WARN),
-                TextRun(format_finding_position(finding)),
-                time_cell("" if finding.since is None else times.short(finding.since, now), finding.since),
-            ),
-        )
-        for finding in found
-    ]
+    return [Row(finding_key(each), TABLE.cells(each, lambda at: times.short(at, now))) for each in found]
 
 
 def finding_key(finding: Finding) -> tuple[LagCause, str | None, int | None]:

@@ -80,7 +80,7 @@ class CausesView(PageTabView, DetailedTableView):
     ABOUT = HelpPage(
         "Why this consumer group is lagging, and since when.",
         (
-            ("SINCE", "when the cause began, based on the group's commits"),
+            *rows.TABLE.legend(),
             ("observing", "there is not enough data for a diagnosis yet"),
             ("pgdn pgup", "scroll long advice"),
         ),
@@ -95,7 +95,7 @@ class CausesView(PageTabView, DetailedTableView):
         "history": "history",
         "reset-offsets": "reset offsets",
     }
-    COLUMNS = rows.COLUMNS
+    COLUMNS = rows.TABLE.specs()
     HAS_FILTER = False
     _ROWS = Kind.PARTITION
 

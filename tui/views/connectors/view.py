@@ -58,12 +58,7 @@ class ConnectorListView(DetailedTableView):
 
     ABOUT = HelpPage(
         "Kafka Connect connectors, with failed ones first.",
-        (
-            ("STATE", "the connector's state, or the number of failed tasks"),
-            ("SINCE", "when the connector entered its current state"),
-            ("TIME LAG, LAG", "a sink's consumer lag, in time and in records"),
-            ("TOPICS", "the topics named in the connector's configuration"),
-        ),
+        rows.TABLE.legend(),
         (
             ("open", "show the tasks, trace, topics, offsets and configuration"),
             ("restart-connector", "restart the failed connector or tasks"),
@@ -77,9 +72,9 @@ class ConnectorListView(DetailedTableView):
         "related": "group",
         "show-schema": "schemas",
     }
-    COLUMNS = rows.COLUMNS
-    SORTS = rows.SORTS
-    GREATEST_FIRST = rows.GREATEST_FIRST
+    COLUMNS = rows.TABLE.specs()
+    SORTS = rows.TABLE.sort_keys(initial="state")
+    GREATEST_FIRST = rows.TABLE.greatest_first
     KEEPS_DETAILS = True
     CAN_MARK = True
     _ROWS = Kind.CONNECTOR
@@ -102,8 +97,11 @@ class ConnectorListView(DetailedTableView):
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         """Return the columns, including the Connect cluster if there is more than one."""
-        clusters = {connector.connect for connector in self.state.connectors.connectors or ()}
-        return (*rows.COLUMNS, rows.CONNECT_CLUSTER_COLUMN) if len(clusters) > 1 else rows.COLUMNS
+        return rows.TABLE.specs(self._has_several_clusters)
+
+    @property
+    def _has_several_clusters(self) -> bool:
+        return len({connector.connect for connector in self.state.connectors.connectors or ()}) > 1
 
     def show_model(self, model: RowModel) -> None:
         self.table.set_columns(self.columns(self.spark_width))
@@ -116,7 +114,9 @@ class ConnectorListView(DetailedTableView):
         column, is_reversed = self.sort
         matching = filter(self._matches_filters, state.connectors.connectors or ())
         shown = rows.sort_connectors(matching, state.groups, column, is_reversed=is_reversed)
-        return rows.ConnectorRows(shown, state.groups, state.times, state.now())
+        return rows.ConnectorRows(
+            shown, state.groups, state.times, state.now(), has_several_clusters=self._has_several_clusters
+        )
 
     def wanted_groups(self) -> GroupInterest:
         """Return the consumer groups to poll, which are those of the visible sinks.

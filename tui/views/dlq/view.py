@@ -58,14 +58,7 @@ class DeadLettersView(DetailedTableView):
 
     ABOUT = HelpPage(
         "Dead letters grouped by cause, and their send-back status.",
-        (
-            ("CAUSE", "root exception and message; # replaces numbers and IDs"),
-            ("PENDING", "dead letters not yet sent back from this machine"),
-            ("SOURCE", "the source topic, which is also the default target"),
-            ("FIRST LAST", "record timestamps (Kafka Connect keeps the original one)"),
-            ("failed again", "was sent back once and failed again"),
-            ("failed 3 times", "was sent back twice and will not be sent again"),
-        ),
+        (*rows.CAUSES.legend("cause"), *rows.DEAD_LETTERS.legend()),
         (
             ("open", "list a cause's dead letters, or open one in full"),
             ("send-back", "send back the selected cause or dead letter"),
@@ -188,7 +181,9 @@ class DeadLettersView(DetailedTableView):
     # Rendering
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return rows.cause_columns(self._loaded_causes) if self._cause_id is None else rows.DEAD_LETTER_COLUMNS
+        return (
+            rows.cause_columns(self._loaded_causes) if self._cause_id is None else rows.DEAD_LETTERS.specs()
+        )
 
     def build(self) -> Steps[RowModel]:
         """Build the filtered rows for the causes, or for the open cause's dead letters, incrementally."""

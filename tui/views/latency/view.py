@@ -28,14 +28,7 @@ class LatencyView(DetailedTableView):
 
     ABOUT = HelpPage(
         "Which broker is slow, and why.",
-        (
-            ("RESPONSE", "median time of a small request; no disk or replication"),
-            ("PRODUCE", "mean time of a write, from the broker's metrics"),
-            ("QUEUE", "time waiting for a request handler"),
-            ("LOCAL", "time appending to the log"),
-            ("REMOTE", "time waiting for followers"),
-            ("IDLE", "idle time of the request handlers"),
-        ),
+        rows.TABLE.legend(),
         (("open", "show the broker's partitions"),),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"open": "partitions"}

@@ -45,13 +45,10 @@ class LogLevelsView(PageTabView, TableView):
 
     ABOUT = HelpPage(
         "The loggers of one broker. Levels last until the broker restarts.",
-        (
-            ("LEVEL", "the effective level, dimmed if the parent has the same"),
-            ("RESTORE", "when this console ends a temporary level"),
-        ),
+        rows.TABLE.legend(),
         (("edit-config", "set the level, optionally for a limited time"),),
     )
-    COLUMNS = rows.COLUMNS
+    COLUMNS = rows.TABLE.specs()
     CAN_MARK = True
     KEYS: ClassVar[Mapping[str, str]] = {"edit-config": "set level", "filter": "filter"}
 

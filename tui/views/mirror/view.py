@@ -40,16 +40,11 @@ class MirrorView(DetailedTableView):
 
     ABOUT = HelpPage(
         "MirrorMaker's lag, and which groups can fail over.",
-        (
-            ("LAG", "records that are not copied yet, at most"),
-            ("LOST", "records that were deleted before they were copied"),
-            ("DUPLICATES", "records that a group would read again on the target"),
-            ("MISSED", "records that it would never read"),
-        ),
+        rows.TABLE.legend(),
         (("refresh", "check again now"),),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"refresh": "check again", "filter": "filter"}
-    COLUMNS = rows.COLUMNS
+    COLUMNS = rows.TABLE.specs()
     HAS_FILTER = False
     KEEPS_DETAILS = True
     _ROWS = Kind.MIRRORED
@@ -69,7 +64,7 @@ class MirrorView(DetailedTableView):
         return (self._summary, *super().content())
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return rows.columns(0 if self._result is None else len(self._result.report.flows))
+        return rows.TABLE.specs(0 if self._result is None else len(self._result.report.flows))
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows with the columns for their number of flows."""

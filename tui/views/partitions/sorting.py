@@ -93,7 +93,8 @@ def epoch_ranks(topic: Topic, _: PartitionSortFacts) -> Sequence[int]:
 
 def size_ranks(topic: Topic, facts: PartitionSortFacts) -> Sequence[int]:
     """Rank the largest partitions first, and unknown sizes after empty partitions."""
-    sizes, broker = facts.sizes, facts.broker
+    sizes = facts.sizes
+    broker = facts.broker
     broker_ids = column(topic.table, Column.LEADER) if broker is None else [broker] * topic.partition_count
     replica_sizes = (
         sizes.of_replica(broker_id, topic.name, index) for index, broker_id in enumerate(broker_ids)

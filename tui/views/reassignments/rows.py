@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
 from ktui.adapters.common.formats import counted, format_throughput
+from ktui.tui.cells.columns import Column, Columns
 from ktui.tui.cells.values import size_cell
 from ktui.tui.text.formats import UNKNOWN, age, ids, rate
 from ktui.tui.text.reassignment_progress import progress_text
@@ -16,17 +17,6 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
-COLUMNS: Final = (
-    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=14, holds_names=True),
-    ColumnSpec("partition", "PART", 5, Align.RIGHT),
-    ColumnSpec("removing", "REMOVING", 9, min_width=8),
-    ColumnSpec("adding", "ADDING", 9, min_width=6),
-    ColumnSpec("done", "DONE", 5, Align.RIGHT, unit="ratio"),
-    ColumnSpec("copied", "COPIED", 8, Align.RIGHT, unit="bytes", yields_to_names=True),
-    ColumnSpec("total", "TOTAL", 8, Align.RIGHT, rank=1, unit="bytes"),
-    ColumnSpec("rate", "BYTES/S", 8, Align.RIGHT, yields_to_names=True),
-    ColumnSpec("left", "ETA", 6, Align.RIGHT, unit="s"),
-)
 RATE_WINDOW_S: Final = 30.0
 """The time over which copy rates are averaged. A throttled replica fetches in bursts, with long pauses between."""
 MovedPartition = tuple[str, int]
@@ -81,18 +71,7 @@ def reassignment_rows(
 
 def _reassignment_row(move: ReassignmentProgress, per_s: float | None, marks: Collection[Hashable]) -> Row:
     key = (move.topic, move.partition)
-    cells = (
-        TextRun(safe(move.topic)),
-        TextRun(str(move.partition)),
-        TextRun(ids(move.removing) or "-", Tone.MUTED, value=move.removing),
-        TextRun(ids(move.adding) or "-", value=move.adding),
-        TextRun(progress_text(move.share), Tone.WARN if move.share == 1 else Tone.ACCENT, value=move.share),
-        size_cell(move.copied_bytes),
-        size_cell(move.total_bytes, Tone.MUTED),
-        TextRun(rate(per_s), value=per_s),
-        _eta_cell(move, per_s),
-    )
-    return Row(key, cells, marked=key in marks)
+    return Row(key, TABLE.cells(move, per_s), marked=key in marks)
 
 
 def _eta_cell(move: ReassignmentProgress, per_s: float | None) -> TextRun:
@@ -101,6 +80,47 @@ def _eta_cell(move: ReassignmentProgress, per_s: float | None) -> TextRun:
         return TextRun(UNKNOWN, Tone.MUTED)
     seconds = max(0, move.total_bytes - move.copied_bytes) / per_s
     return TextRun(age(seconds), Tone.MUTED, value=seconds)
+
+
+TABLE: Final[Columns[ReassignmentProgress, float | None]] = Columns(
+    Column(
+        ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=14, holds_names=True),
+        lambda move, _: TextRun(safe(move.topic)),
+    ),
+    Column(ColumnSpec("partition", "PART", 5, Align.RIGHT), lambda move, _: TextRun(str(move.partition))),
+    Column(
+        ColumnSpec("removing", "REMOVING", 9, min_width=8),
+        lambda move, _: TextRun(ids(move.removing) or "-", Tone.MUTED, value=move.removing),
+        help="brokers that lose a replica",
+    ),
+    Column(
+        ColumnSpec("adding", "ADDING", 9, min_width=6),
+        lambda move, _: TextRun(ids(move.adding) or "-", value=move.adding),
+        help="brokers that gain a replica",
+    ),
+    Column(
+        ColumnSpec("done", "DONE", 5, Align.RIGHT, unit="ratio"),
+        lambda move, _: TextRun(
+            progress_text(move.share), Tone.WARN if move.share == 1 else Tone.ACCENT, value=move.share
+        ),
+        help="percentage copied; wait: a replica is not in sync yet",
+    ),
+    Column(
+        ColumnSpec("copied", "COPIED", 8, Align.RIGHT, unit="bytes", yields_to_names=True),
+        lambda move, _: size_cell(move.copied_bytes),
+    ),
+    Column(
+        ColumnSpec("total", "TOTAL", 8, Align.RIGHT, rank=1, unit="bytes"),
+        lambda move, _: size_cell(move.total_bytes, Tone.MUTED),
+    ),
+    Column(
+        ColumnSpec("rate", "BYTES/S", 8, Align.RIGHT, yields_to_names=True),
+        lambda _, per_s: TextRun(rate(per_s), value=per_s),
+        help="copy rate, averaged over 30 seconds",
+    ),
+    Column(ColumnSpec("left", "ETA", 6, Align.RIGHT, unit="s"), _eta_cell),
+)
+"""The context is the reassignment's copy rate in bytes per second."""
 
 
 def summary(seen: Sequence[ReassignmentProgress], pace: CopyRateTracker) -> str:

@@ -44,12 +44,7 @@ class ReassignmentsView(TableView):
 
     ABOUT = HelpPage(
         "Partition reassignments in progress.",
-        (
-            ("REMOVING", "brokers that lose a replica"),
-            ("ADDING", "brokers that gain a replica"),
-            ("DONE", "percentage copied; wait: a replica is not in sync yet"),
-            ("BYTES/S", "copy rate, averaged over 30 seconds"),
-        ),
+        rows.TABLE.legend(),
         (
             ("cancel-reassignment", "cancel a reassignment"),
             ("clear-throttle", "remove a leftover replication throttle"),
@@ -63,7 +58,7 @@ class ReassignmentsView(TableView):
         "open": "topic",
         "reassign": "reassign",
     }
-    COLUMNS = rows.COLUMNS
+    COLUMNS = rows.TABLE.specs()
     CAN_MARK = True
     _ROWS = Kind.PARTITION
     _SEARCHED = "topic and partition names"

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.review.model import Finding, FindingKind
+from ktui.tui.cells.columns import Column, Columns
 from ktui.tui.cells.values import size_cell, text_cell
 from ktui.tui.text.console_commands import wrap_command
 from ktui.tui.text.sanitise import safe
@@ -16,12 +17,6 @@ from ktui.widgets.text.fitting import wrap_line
 
 type RowKey = tuple[str, FindingKind]
 
-COLUMNS: Final = (
-    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=16, holds_names=True),
-    ColumnSpec("size", "AFFECTED", 9, Align.RIGHT, label="size", unit="bytes"),
-    ColumnSpec("kind", "FINDING", max(map(len, FindingKind)), rank=1, leaves=36),
-    ColumnSpec("summary", "SUMMARY", 50, grow=True, min_width=22),
-)
 _TONES: Final = {
     FindingKind.FUTURE_TIMESTAMP: Tone.WARN,
     FindingKind.RETENTION_STOPPED: Tone.WARN,
@@ -39,17 +34,42 @@ def row_key(finding: Finding) -> RowKey:
     return finding.topic, finding.kind
 
 
-def finding_row(finding: Finding, explanation: Explanation) -> Row:
-    """Build the row of a finding. A size that the fix would not free is muted."""
-    tone = _TONES.get(finding.kind, Tone.NORMAL)
+def _tone(finding: Finding) -> Tone:
+    return _TONES.get(finding.kind, Tone.NORMAL)
+
+
+def _summary_cell(finding: Finding, explanation: Explanation) -> TextRun:
     prefix = "unknown: " if finding.kind is FindingKind.UNKNOWN else ""  # A narrow table omits the kind.
-    cells = (
-        text_cell(finding.topic),
-        size_cell(finding.footprint.bytes, Tone.NORMAL if finding.is_reclaimable else Tone.MUTED),
-        TextRun(str(finding.kind), tone),
-        TextRun(prefix + safe(explanation.summary), tone, value=explanation.summary),
-    )
-    return Row(row_key(finding), cells)
+    return TextRun(prefix + safe(explanation.summary), _tone(finding), value=explanation.summary)
+
+
+TABLE: Final[Columns[Finding, Explanation]] = Columns(
+    Column(
+        ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=16, holds_names=True),
+        lambda finding, _: text_cell(finding.topic),
+    ),
+    Column(
+        ColumnSpec("size", "AFFECTED", 9, Align.RIGHT, label="size", unit="bytes"),
+        lambda finding, _: size_cell(
+            finding.footprint.bytes, Tone.NORMAL if finding.is_reclaimable else Tone.MUTED
+        ),
+        help="bytes on all replicas; dim if the fix frees none",
+    ),
+    Column(
+        ColumnSpec("kind", "FINDING", max(map(len, FindingKind)), rank=1, leaves=36),
+        lambda finding, _: TextRun(str(finding.kind), _tone(finding)),
+        terms=(
+            ("idle", "no record in 30 days; :review 7d sets another time"),
+            ("no-consumer-seen", "no group reads it, but other consumers may"),
+            ("unknown", "the topic could not be checked"),
+        ),
+    ),
+    Column(ColumnSpec("summary", "SUMMARY", 50, grow=True, min_width=22), _summary_cell),
+)
+
+
+def finding_row(finding: Finding, explanation: Explanation) -> Row:
+    return Row(row_key(finding), TABLE.cells(finding, explanation))
 
 
 def detail_lines(explanation: Explanation, command: str | None, width: int) -> Iterator[Line]:

@@ -47,12 +47,7 @@ class ReviewView(DetailedTableView):
 
     ABOUT = HelpPage(
         "Unused topics, topics that do not shrink, and skewed partitions.",
-        (
-            ("AFFECTED", "bytes on all replicas; dim if the fix frees none"),
-            ("idle", "no record in 30 days; :review 7d sets another time"),
-            ("no-consumer-seen", "no group reads it, but other consumers may"),
-            ("unknown", "the topic could not be checked"),
-        ),
+        rows.TABLE.legend(),
         (
             ("open", "open the topic"),
             ("mark", "mark several topics to change them together"),
@@ -67,7 +62,7 @@ class ReviewView(DetailedTableView):
         "copy": "copy fix", "filter": "filter",
     }  # fmt: skip
     FAULTS_SHOWN = 3
-    COLUMNS = rows.COLUMNS
+    COLUMNS = rows.TABLE.specs()
     HAS_FILTER = False
     CAN_MARK = True
     KEEPS_DETAILS = True

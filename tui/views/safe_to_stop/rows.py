@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable
+from collections.abc import Callable, Collection, Hashable
 from dataclasses import replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.safe_to_stop.model import MissingEvidence, NodeRole, ReasonKind, StopAnswer, StopVerdict
 from ktui.adapters.safe_to_stop.rolling_restart import (
@@ -14,26 +14,16 @@ from ktui.adapters.safe_to_stop.rolling_restart import (
     RollingRestart,
 )
 from ktui.adapters.safe_to_stop.survey import merge_partitions
+from ktui.tui.cells.columns import Column, Columns
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.labels import CONTROLLER_SYMBOL
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.stop_outages import outage_label
 from ktui.tui.text.stop_reasons import describe_stop_reason, format_affected_partitions
 from ktui.tui.views.safe_to_stop.poller import StopPollResult
-from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
-COLUMNS: Final[tuple[ColumnSpec, ...]] = (
-    ColumnSpec("node", "NODE", 7),
-    ColumnSpec("rack", "RACK", 10, min_width=4, rank=4),
-    ColumnSpec("answer", "SAFE?", 13, holds_status=True, label="safe"),
-    ColumnSpec("why", "IF STOPPED NOW", 46, grow=True, min_width=32),
-    ColumnSpec("down", "OFFLINE", 7, Align.RIGHT, rank=2),
-    ColumnSpec("refuses", "UNDER MIN ISR", 13, Align.RIGHT, rank=1),
-    ColumnSpec("edge", "AT MIN ISR", 11, Align.RIGHT, rank=3),
-    ColumnSpec("leaders", "LEADERS", 9, Align.RIGHT, rank=5),
-    ColumnSpec("round", " RESTART", 16),
-)
 VERDICT_TONES: Final = {
     "yes": Tone.GOOD,
     "yes, accepted": Tone.WARN,
@@ -45,6 +35,7 @@ VERDICT_TONES: Final = {
     "down": Tone.WARN,
     "checking": Tone.MUTED,
 }
+_UNKNOWN_COUNT: Final = TextRun("?", Tone.WARN)
 _SHORT_REASONS: Final = {
     ReasonKind.OFFLINE: "{} would be offline",
     ReasonKind.REFUSES_WRITES: "{} would be under min ISR",
@@ -105,44 +96,103 @@ def _node_row(
     verdict: StopVerdict, result: StopPollResult, label: str, stage: TextRun, *, is_marked: bool
 ) -> Row:
     """Return a node's row with its verdict, the impact of stopping it and its restart stage."""
-    broker = result.snapshot.broker(verdict.id)
     tone = VERDICT_TONES[label]
-    cells = {
-        "node": TextRun(
-            f"{verdict.id} {CONTROLLER_SYMBOL if verdict.is_active else ''}".rstrip(), value=verdict.id
-        ),
-        "rack": TextRun(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED),
-        "answer": TextRun(label, tone),
-        "why": TextRun(summarize_stop_impact(verdict), tone if verdict.blocks else Tone.NORMAL),
-        "round": TextRun(f" {stage.text}", stage.tone),
-    }
-    if verdict.role is not NodeRole.CONTROLLER:
-        cells |= _impact_cells(verdict)
     return Row(
         verdict.id,
-        cells_in_order(COLUMNS, cells, default=TextRun("")),
+        TABLE.cells(_Node(verdict, TextRun(label, tone), stage), result),
         marked=is_marked,
         sign=TextRun(_VERDICT_SYMBOLS[label], tone),
     )
 
 
-def _impact_cells(verdict: StopVerdict) -> dict[str, TextRun]:
-    """Return the OFFLINE, UNDER MIN ISR, AT MIN ISR and LEADERS cells, with `?` for counts that are unknown."""
-    unknown = TextRun("?", Tone.WARN)
-    leaders = _count_cell(verdict.leaders, Tone.NORMAL)
-    if any(reason.unseen in (MissingEvidence.TOPICS, MissingEvidence.REPLICAS) for reason in verdict.blocks):
-        return {"down": unknown, "refuses": unknown, "edge": unknown, "leaders": leaders}
-    is_known = all(
-        reason.unseen is not MissingEvidence.MINIMUM for reason in (*verdict.blocks, *verdict.warnings)
+class _Node(NamedTuple):
+    verdict: StopVerdict
+    answer: TextRun
+    stage: TextRun
+
+
+def _node_cell(node: _Node, _: StopPollResult) -> TextRun:
+    verdict = node.verdict
+    return TextRun(
+        f"{verdict.id} {CONTROLLER_SYMBOL if verdict.is_active else ''}".rstrip(), value=verdict.id
     )
-    return {
-        "down": _count_cell(count_affected_partitions(verdict, ReasonKind.OFFLINE), Tone.BAD),
-        "refuses": _count_cell(count_affected_partitions(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD)
-        if is_known
-        else unknown,
-        "edge": _count_cell(verdict.one_from_refusing + verdict.one_from_offline, Tone.NORMAL),
-        "leaders": leaders,
-    }
+
+
+def _rack_cell(node: _Node, result: StopPollResult) -> TextRun:
+    broker = result.snapshot.broker(node.verdict.id)
+    return TextRun(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED)
+
+
+def _impact_cell(node: _Node, _: StopPollResult) -> TextRun:
+    return TextRun(
+        summarize_stop_impact(node.verdict), node.answer.tone if node.verdict.blocks else Tone.NORMAL
+    )
+
+
+def _for_brokers(cell: Callable[[StopVerdict], TextRun]) -> Callable[[_Node, StopPollResult], TextRun]:
+    """Wrap a cell that counts partitions, so that it is blank for a node that is only a controller."""
+    return lambda node, _: TextRun("") if node.verdict.role is NodeRole.CONTROLLER else cell(node.verdict)
+
+
+def _lacks_replicas(verdict: StopVerdict) -> bool:
+    return any(
+        reason.unseen in (MissingEvidence.TOPICS, MissingEvidence.REPLICAS) for reason in verdict.blocks
+    )
+
+
+def _offline_cell(verdict: StopVerdict) -> TextRun:
+    if _lacks_replicas(verdict):
+        return _UNKNOWN_COUNT
+    return _count_cell(count_affected_partitions(verdict, ReasonKind.OFFLINE), Tone.BAD)
+
+
+def _under_min_isr_cell(verdict: StopVerdict) -> TextRun:
+    reasons = (*verdict.blocks, *verdict.warnings)
+    if _lacks_replicas(verdict) or any(reason.unseen is MissingEvidence.MINIMUM for reason in reasons):
+        return _UNKNOWN_COUNT
+    return _count_cell(count_affected_partitions(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD)
+
+
+def _at_min_isr_cell(verdict: StopVerdict) -> TextRun:
+    if _lacks_replicas(verdict):
+        return _UNKNOWN_COUNT
+    return _count_cell(verdict.one_from_refusing + verdict.one_from_offline, Tone.NORMAL)
+
+
+TABLE: Final[Columns[_Node, StopPollResult]] = Columns(
+    Column(ColumnSpec("node", "NODE", 7), _node_cell),
+    Column(ColumnSpec("rack", "RACK", 10, min_width=4, rank=4), _rack_cell),
+    Column(
+        ColumnSpec("answer", "SAFE?", 13, holds_status=True, label="safe"),
+        lambda node, _: node.answer,
+        help="causes outage: waiting is no use; wait: see Rolling restart",
+    ),
+    Column(ColumnSpec("why", "IF STOPPED NOW", 46, grow=True, min_width=32), _impact_cell),
+    Column(
+        ColumnSpec("down", "OFFLINE", 7, Align.RIGHT, rank=2),
+        _for_brokers(_offline_cell),
+        help="partitions that would be unavailable for reads and writes",
+    ),
+    Column(
+        ColumnSpec("refuses", "UNDER MIN ISR", 13, Align.RIGHT, rank=1),
+        _for_brokers(_under_min_isr_cell),
+        help="would reject acks=all writes and serve no new records",
+    ),
+    Column(
+        ColumnSpec("edge", "AT MIN ISR", 11, Align.RIGHT, rank=3),
+        _for_brokers(_at_min_isr_cell),
+        help="would be unwritable or offline after one more failure",
+    ),
+    Column(
+        ColumnSpec("leaders", "LEADERS", 9, Align.RIGHT, rank=5),
+        _for_brokers(lambda verdict: _count_cell(verdict.leaders, Tone.NORMAL)),
+    ),
+    Column(
+        ColumnSpec("round", " RESTART", 16),
+        lambda node, _: TextRun(f" {node.stage.text}", node.stage.tone),
+        help="each node's progress in the rolling restart",
+    ),
+)
 
 
 def _count_cell(value: int, tone: Tone) -> TextRun:

@@ -46,13 +46,7 @@ class SafeToStopView(DetailedTableView):
 
     ABOUT = HelpPage(
         "Check whether a node is safe to stop, and follow a rolling restart.",
-        (
-            ("SAFE?", "causes outage: waiting is no use; wait: see Rolling restart"),
-            ("OFFLINE", "partitions that would be unavailable for reads and writes"),
-            ("UNDER MIN ISR", "would reject acks=all writes and serve no new records"),
-            ("AT MIN ISR", "would be unwritable or offline after one more failure"),
-            ("RESTART", "each node's progress in the rolling restart"),
-        ),
+        rows.TABLE.legend(),
         (
             ("mark", "mark several nodes to check them together"),
             ("snooze", "skip a node, or queue it for another restart"),
@@ -67,7 +61,7 @@ class SafeToStopView(DetailedTableView):
         "mark": "mark",
         "open": "partitions",
     }
-    COLUMNS = rows.COLUMNS
+    COLUMNS = rows.TABLE.specs()
     HAS_FILTER = False
     CAN_MARK = True
     KEEPS_DETAILS = True

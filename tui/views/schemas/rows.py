@@ -3,34 +3,70 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.common.formats import counted
 from ktui.adapters.records.decoding.registry_client import PROTOBUF
 from ktui.adapters.schemas.difference import FieldChange
 from ktui.adapters.schemas.subject_cache import SchemaVersionDetails
 from ktui.adapters.schemas.subjects import SchemaSubject, format_ranges
+from ktui.tui.cells.columns import Column, Columns
 from ktui.tui.cells.values import text_cell
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.tail.json_colours import highlight_json
 from ktui.widgets.tables.names import NamedRows, NameParts
-from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
-COLUMNS: Final = (
-    ColumnSpec("subject", "SUBJECT", 36, grow=True, min_width=20, holds_names=True),
-    ColumnSpec("type", "TYPE", 8),
-    ColumnSpec("versions", "VERSIONS", 10, yields_to_names=True),
-    ColumnSpec("rule", "COMPATIBILITY", 19, min_width=13),
-    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=12, rank=1, holds_names=True),
-)
 MAX_SCHEMA_LINES: Final = 1_000
 """The maximum number of schema lines to display. `ktui schema show` prints them all."""
 _INDENT: Final = TextRun("   ")
 _TONES: Final = {"+": Tone.GOOD, "-": Tone.BAD, "~": Tone.WARN}
 _WAITING: Final = TextRun("…", Tone.MUTED)
 _UNKNOWN: Final = TextRun("?", Tone.MUTED)
+
+
+class _Context(NamedTuple):
+    known: Mapping[str, SchemaSubject | None]
+    topics_of: Callable[[str], Sequence[str]]
+
+
+def _once_loaded(cell: Callable[[SchemaSubject], TextRun]) -> Callable[[str, _Context], TextRun]:
+    """Wrap a cell of a subject's details, so that it is a placeholder while they are loading or if that failed."""
+
+    def cell_or_placeholder(name: str, context: _Context) -> TextRun:
+        if (subject := context.known.get(name)) is not None:
+            return cell(subject)
+        return _UNKNOWN if name in context.known else _WAITING
+
+    return cell_or_placeholder
+
+
+TABLE: Final[Columns[str, _Context]] = Columns(
+    Column(
+        ColumnSpec("subject", "SUBJECT", 36, grow=True, min_width=20, holds_names=True),
+        lambda name, _: text_cell(name),
+    ),
+    Column(
+        ColumnSpec("type", "TYPE", 8),
+        _once_loaded(lambda subject: TextRun(safe(subject.newest.kind), Tone.MUTED)),
+    ),
+    Column(
+        ColumnSpec("versions", "VERSIONS", 10, yields_to_names=True),
+        _once_loaded(lambda subject: TextRun(format_ranges(subject.versions))),
+    ),
+    Column(
+        ColumnSpec("rule", "COMPATIBILITY", 19, min_width=13),
+        _once_loaded(lambda subject: _UNKNOWN if subject.rule is None else TextRun(safe(subject.rule))),
+        help="the compatibility level that new versions must meet",
+    ),
+    Column(
+        ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=12, rank=1, holds_names=True),
+        lambda name, context: TextRun(", ".join(context.topics_of(name))),
+        help="topics that match the subject's name or use its schemas",
+    ),
+)
 
 
 class SubjectRows(NamedRows):
@@ -49,8 +85,7 @@ class SubjectRows(NamedRows):
     ) -> None:
         self.names = names
         self._index = index
-        self._known = known
-        self._topics_of = topics_of
+        self._context = _Context(known, topics_of)
 
     @property
     def count(self) -> int:
@@ -58,12 +93,7 @@ class SubjectRows(NamedRows):
 
     def row(self, index: int) -> Row:
         name = self.names[index]
-        cells = {"subject": text_cell(name), "topic": TextRun(", ".join(self._topics_of(name)))}
-        if (subject := self._known.get(name)) is not None:
-            cells |= _subject_cells(subject)
-        return Row(
-            name, cells_in_order(COLUMNS, cells, default=_UNKNOWN if name in self._known else _WAITING)
-        )
+        return Row(name, TABLE.cells(name, self._context))
 
     def column_names(self, key: str) -> NameParts:
         # A subject is usually named after its topic, so topics differ where their subjects do.
@@ -73,15 +103,6 @@ class SubjectRows(NamedRows):
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(str(key))
-
-
-def _subject_cells(subject: SchemaSubject) -> dict[str, TextRun]:
-    """Return a subject's type, versions and compatibility cells."""
-    return {
-        "type": TextRun(safe(subject.newest.kind), Tone.MUTED),
-        "versions": TextRun(format_ranges(subject.versions)),
-        "rule": _UNKNOWN if subject.rule is None else TextRun(safe(subject.rule)),
-    }
 
 
 def placeholder_lines(name: str, problem: str | None, width: int) -> Sequence[Line]:

@@ -42,8 +42,7 @@ class SchemasView(DetailedTableView):
     ABOUT = HelpPage(
         "Schema Registry subjects and the changes in each version.",
         (
-            ("COMPATIBILITY", "the compatibility level that new versions must meet"),
-            ("TOPIC", "topics that match the subject's name or use its schemas"),
+            *rows.TABLE.legend(),
             ("+ - ~", "a field that was added, removed or changed"),
         ),
         (
@@ -61,7 +60,7 @@ class SchemasView(DetailedTableView):
         "edit-config": "compatibility",
         "create": "new topic",
     }
-    COLUMNS = rows.COLUMNS
+    COLUMNS = rows.TABLE.specs()
     KEEPS_DETAILS = True
     CAN_MARK = True
     BINDINGS: ClassVar[list[BindingType]] = [

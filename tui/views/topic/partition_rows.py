@@ -48,7 +48,6 @@ POLLED_COLUMNS: Final[Columns[int, TopicDetails]] = Columns(
         _eligible_leaders_cell,
         help="replicas that can become leader without data loss",
     ),
-    layout=None,
 )
 _NOT_POLLED: Final = (TextRun(UNKNOWN, Tone.MUTED),) * len(POLLED_COLUMNS.specs())
 

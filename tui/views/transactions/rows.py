@@ -9,24 +9,15 @@ from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.formats import counted
 from ktui.adapters.transactions.model import PartitionTransaction
 from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.cells.columns import Column, Columns
 from ktui.tui.cells.names import names_or_count
 from ktui.tui.cells.values import text_cell
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.transactions import format_groups, format_transactional_id, verdict_reason
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
 
-COLUMNS: Final = (
-    ColumnSpec("partition", "PARTITION", 24, grow=True, min_width=16, holds_names=True),
-    ColumnSpec("verdict", "VERDICT", 10, holds_status=True),
-    ColumnSpec("open", "OPEN FOR", 9, Align.RIGHT, unit="seconds"),
-    ColumnSpec("held", "HELD BACK", 11, Align.RIGHT),
-    ColumnSpec("groups", "WAITING GROUPS", 24, grow=True, min_width=15),
-    ColumnSpec("transactional", "TRANSACTIONAL ID", 24, grow=True, min_width=17, rank=1),
-    ColumnSpec("start", "START OFFSET", 14, Align.RIGHT, rank=2),
-    ColumnSpec("producer", "PRODUCER", 10, Align.RIGHT, rank=3),
-)
 TONES: Final = {
     TransactionStatus.HANGING: Tone.BAD,
     TransactionStatus.UNKNOWN: Tone.WARN,
@@ -52,29 +43,12 @@ def search_text(transaction: PartitionTransaction) -> str:
     return " ".join(filter(None, names))
 
 
-def transaction_row(transaction: PartitionTransaction, now: float) -> Row:
-    """Build the row of one transaction on one partition."""
-    producer = transaction.producer_id
+def _groups_cell(transaction: PartitionTransaction, _: float) -> Cell:
     groups = transaction.groups
-    cells = (
-        text_cell(transaction.partition_name),
-        TextRun(str(transaction.status), TONES[transaction.status]),
-        _age_cell(transaction, now),
-        TextRun(number(transaction.held_back)),
-        names_or_count(
-            TextRun(
-                format_groups(groups),
-                Tone.NORMAL if groups else Tone.MUTED,
-                value=" ".join(groups or ()) or None,
-            ),
-            groups or (),
-            "group",
-        ),
-        TextRun(format_transactional_id(transaction), value=transaction.transactional_id),
-        TextRun(number(transaction.start_offset), Tone.MUTED),
-        TextRun("?" if producer is None else str(producer), Tone.MUTED),
+    names = TextRun(
+        format_groups(groups), Tone.NORMAL if groups else Tone.MUTED, value=" ".join(groups or ()) or None
     )
-    return Row(row_key(transaction), cells)
+    return names_or_count(names, groups or (), "group")
 
 
 def _age_cell(transaction: PartitionTransaction, now: float) -> TextRun:
@@ -84,6 +58,53 @@ def _age_cell(transaction: PartitionTransaction, now: float) -> TextRun:
         return TextRun("?", Tone.MUTED)
     seconds = max(0.0, now - since)
     return TextRun(f"{'' if transaction.started_at else '>'}{age(seconds)}", value=round(seconds))
+
+
+TABLE: Final[Columns[PartitionTransaction, float]] = Columns(
+    Column(
+        ColumnSpec("partition", "PARTITION", 24, grow=True, min_width=16, holds_names=True),
+        lambda each, _: text_cell(each.partition_name),
+    ),
+    Column(
+        ColumnSpec("verdict", "VERDICT", 10, holds_status=True),
+        lambda each, _: TextRun(str(each.status), TONES[each.status]),
+        terms=(
+            ("hanging", "no coordinator will end it, so it must be aborted"),
+            ("live", "its producer can still commit it"),
+            ("completing", "the coordinator is writing its markers"),
+            ("unknown", "the evidence is incomplete, and it may be live"),
+        ),
+    ),
+    Column(
+        ColumnSpec("open", "OPEN FOR", 9, Align.RIGHT, unit="seconds"),
+        _age_cell,
+        terms=((">5m", "open for at least as long as ktui has seen it"),),
+    ),
+    Column(
+        ColumnSpec("held", "HELD BACK", 11, Align.RIGHT),
+        lambda each, _: TextRun(number(each.held_back)),
+        help="offsets that read_committed consumers cannot read",
+    ),
+    Column(ColumnSpec("groups", "WAITING GROUPS", 24, grow=True, min_width=15), _groups_cell),
+    Column(
+        ColumnSpec("transactional", "TRANSACTIONAL ID", 24, grow=True, min_width=17, rank=1),
+        lambda each, _: TextRun(format_transactional_id(each), value=each.transactional_id),
+    ),
+    Column(
+        ColumnSpec("start", "START OFFSET", 14, Align.RIGHT, rank=2),
+        lambda each, _: TextRun(number(each.start_offset), Tone.MUTED),
+    ),
+    Column(
+        ColumnSpec("producer", "PRODUCER", 10, Align.RIGHT, rank=3),
+        lambda each, _: TextRun("?" if each.producer_id is None else str(each.producer_id), Tone.MUTED),
+    ),
+)
+"""The context is the current time."""
+
+
+def transaction_row(transaction: PartitionTransaction, now: float) -> Row:
+    """Build the row of one transaction on one partition."""
+    return Row(row_key(transaction), TABLE.cells(transaction, now))
 
 
 def detail_lines(transaction: PartitionTransaction, key: Callable[[str], str], now: float) -> Iterator[Line]:

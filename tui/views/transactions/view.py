@@ -47,14 +47,7 @@ class TransactionsView(DetailedTableView):
 
     ABOUT = HelpPage(
         "Open transactions on all partitions, most serious first.",
-        (
-            ("hanging", "no coordinator will end it, so it must be aborted"),
-            ("live", "its producer can still commit it"),
-            ("completing", "the coordinator is writing its markers"),
-            ("unknown", "the evidence is incomplete, and it may be live"),
-            ("HELD BACK", "offsets that read_committed consumers cannot read"),
-            (">5m", "open for at least as long as ktui has seen it"),
-        ),
+        rows.TABLE.legend("verdict", "held"),
         (
             ("open", "open the topic"),
             ("abort-transaction", "abort the selected hanging transaction"),
@@ -66,7 +59,7 @@ class TransactionsView(DetailedTableView):
         "fence-producer": "fence",
         "open": "topic",
     }
-    COLUMNS = rows.COLUMNS
+    COLUMNS = rows.TABLE.specs()
     KEEPS_DETAILS = True
     _ROWS = Kind.PARTITION
     _SEARCHED = "partitions, verdicts, transactional IDs and groups"

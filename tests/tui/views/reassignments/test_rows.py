@@ -5,7 +5,7 @@ from dataclasses import replace
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
 from ktui.tui.views.reassignments.rows import (
-    COLUMNS,
+    TABLE,
     CopyRateTracker,
     reassignment_rows,
     summary,
@@ -20,7 +20,7 @@ def move(copied: int | None, total: int | None = 1000, index: int = 0) -> Reassi
 
 def cells(one: ReassignmentProgress, pace: CopyRateTracker) -> list[str]:
     (row,) = reassignment_rows([one], pace, frozenset())
-    assert len(row.cells) == len(COLUMNS)
+    assert len(row.cells) == len(TABLE.specs())
     return [plain(cell) for cell in row.cells]
 
 
