@@ -1,1 +1,1 @@
-"""The builders of what ktui ships or publishes. `dev.py` runs them."""
+"""The builders of what ktui ships or publishes, which `dev.py` runs, and the widget gallery."""

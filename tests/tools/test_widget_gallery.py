@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.widgets.samples.gallery import Gallery
+from tools.widget_gallery import Gallery
 
 
 @pytest.mark.slow

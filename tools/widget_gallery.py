@@ -1,4 +1,4 @@
-"""The widget gallery app, and the sample topics, rates and text that it shows."""
+"""Shows the widgets with sample topics, rates and text: `.venv/bin/python -m tools.widget_gallery`."""
 
 from __future__ import annotations
 
@@ -349,3 +349,7 @@ DELETION: tuple[Line, ...] = (
     line(TextRun("▲ The topic has active producers and consumers.", Tone.WARN)),
     line("Its definition will be saved, but not its data."),
 )
+
+
+if __name__ == "__main__":
+    Gallery().run()
