@@ -34,6 +34,18 @@ These rules hold for every request:
 - A change is resent only if it was never sent, or if the response proves that it was not applied (NOT_CONTROLLER). A
   lost response goes to the operation, which checks the outcome. `retries.py` has the rules.
 
+These context variables affect requests without appearing in a signature, and tasks inherit them. Add no more.
+
+- `PURPOSE` (`connections/blocking/policy.py`): why a request is sent, which decides whether it may block a broker.
+- `_CURRENT` (`connections/gate/activity.py`): the background activity whose traffic limit applies.
+- `_BUDGETS` (`connections/timeouts.py`): the enclosing `network_timeout` blocks.
+- `LONGEST_MUTED_WAIT_S` (`connections/muting.py`): how long to wait for a connection that a quota has muted.
+- `_IS_IN_BURST` (`connections/bursts.py`): whether reads are pipelined.
+- `EARLY_REQUEST` (`connections/connection.py`): the request to send together with ApiVersions.
+- `CURRENT_DIAL` (`connections/dial.py`): where a connection attempt reports its progress.
+- `_CURRENT_TIMING` (`connections/response_times.py`): where a request reports its response time.
+- `_IS_BYPASSED` (`requests/config_reader.py`): whether topic configs skip the ZooKeeper reader.
+
 Streaming and sampling code schedules each broker itself, so it uses links directly. The import contracts name each
 such exception.
 
