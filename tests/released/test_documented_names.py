@@ -13,9 +13,9 @@ import click
 import pytest
 
 from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS
-from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.cli.root import command_line
 from ktui.tui.profiles.config import SETTINGS
+from ktui.tui.profiles.older_command_names import OLDER_NAMES
 
 ROOT: Final = Path(__file__).parents[2]
 DOCUMENTED: Final = tomllib.loads(Path(__file__).with_name("documented_names.toml").read_text())

@@ -27,12 +27,11 @@ OF_ALL = {"resources.cluster", "resources.topics", "overview", "problems", "even
 """Shared by all resource types: the cluster as a whole, and the selected topic."""
 LISTS = {
     "actions/permissions.py",
-    "actions/older_names.py",
     "views/keys.py",
     "views/object_keys.py",
     "views/choices.py",
 }
-"""Files that must list every type: the permissions, the older names, the key bar's order, and the shared keys."""
+"""Files that must list every type: the permissions, the key bar's order, and the shared keys."""
 KNOWN = {
     "console/state.py": {".connectors", ".ConnectorsSnapshot"},
     "actions/selection.py": {"partitions"},

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screen import Screen
 
@@ -19,11 +18,7 @@ def _keyboard_order(screen: Screen) -> tuple[bool, bool, str]:
 SCREENS: Final = tuple(sorted((screen for kind in KINDS for screen in kind.screens), key=_keyboard_order))
 """All screens, with the numbered ones first in keyboard order."""
 BY_NAME: Final = {screen.name: screen for screen in SCREENS}
-BY_WORD: Final = {
-    **BY_NAME,
-    **{word: screen for screen in SCREENS for word in screen.words},
-    **{older: BY_NAME[name] for older, name in OLDER_NAMES.items() if name in BY_NAME},
-}
-"""The screens by the words that open them in the console, and by those that addresses and `--screen` accept."""
+BY_WORD: Final = {**BY_NAME, **{word: screen for screen in SCREENS for word in screen.words}}
+"""The screens by the words that open them in the console, in web addresses and with `--screen`."""
 NUMBERED: Final = tuple(screen for screen in SCREENS if screen.key.isdigit())
 SCREEN_COMMANDS: Final = tuple(screen.command for screen in SCREENS if screen.help)

@@ -10,8 +10,8 @@ from typing import Final
 
 SCREENS: Final = (
     "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "tail", "quorum", "connectors",
-    "prefixes", "review", "mirror", "chart", "reassignments", "moves", "safe-to-stop", "may-stop", "latency", "upgrade",
-    "acls", "users", "quotas", "schemas", "dlq", "transactions",
+    "prefixes", "review", "mirror", "chart", "reassignments", "safe-to-stop", "latency", "upgrade", "acls", "users",
+    "quotas", "schemas", "dlq", "transactions",
 )  # fmt: skip
 SYNONYMS: Final = (
     "urp",

@@ -19,8 +19,8 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text, typographic_quote_message
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME
-from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.profiles.location import default_config_path
+from ktui.tui.profiles.older_command_names import OLDER_NAMES
 from ktui.tui.profiles.profile import Profile, parse_profile
 from ktui.tui.profiles.secret_sources import is_open_to_others
 from ktui.tui.profiles.table import ConfigTable

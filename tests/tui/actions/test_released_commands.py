@@ -7,10 +7,8 @@ from pathlib import Path
 import pytest
 
 from ktui.tui.actions.commands import BY_WORD, COMMANDS
-from ktui.tui.actions.older_names import OLDER_NAMES
-from ktui.tui.actions.page_stack import Location
-from ktui.tui.actions.paths import parse_location
 from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.older_command_names import OLDER_NAMES
 
 NAMES = """
     overview brokers topics partitions problems groups events tail quorum connectors topic chart moves broker
@@ -61,8 +59,3 @@ def test_key_bindings_accept_command_names_from_earlier_releases(tmp_path: Path)
 
 def test_every_console_command_is_named_by_the_word_that_users_type() -> None:
     assert [command.name for command in COMMANDS if command.aliases[:1] != (command.name,)] == []
-
-
-def test_addresses_with_older_screen_names_open_the_same_screens() -> None:
-    assert parse_location("/moves") == Location("reassignments")
-    assert parse_location("/may-stop/2") == parse_location("/safe-to-stop/2") is not None

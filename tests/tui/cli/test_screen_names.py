@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.paths import parse_location
 from ktui.tui.actions.screens import SCREENS as CATALOGUE
@@ -16,15 +15,18 @@ TOP_LEVEL = [screen for screen in CATALOGUE if screen.help and not screen.argume
 
 
 def test_screen_option_accepts_every_top_level_screen() -> None:
-    assert [name for name in SCREENS if name not in OLDER_NAMES] == [screen.name for screen in TOP_LEVEL]
-    assert [name for name in SCREENS if name in OLDER_NAMES] == ["moves", "may-stop"]
+    assert list(SCREENS) == [screen.name for screen in TOP_LEVEL]
     assert list(SYNONYMS) == [word for screen in TOP_LEVEL for word in screen.words]
 
 
 def test_screen_name_aliases_resolve_to_the_corresponding_screens() -> None:
-    assert ConsoleSettings("test", first_screen="moves").initial_location == Location("reassignments")
     assert ConsoleSettings("test", first_screen="records").initial_location == Location("tail")
     assert parse_location("/reassignments") == Location("reassignments")
+
+
+def test_web_addresses_do_not_accept_the_names_that_only_stored_files_keep() -> None:
+    assert parse_location("/moves") is None
+    assert parse_location("/may-stop/2") is None
 
 
 def test_screen_names_ignore_case() -> None:

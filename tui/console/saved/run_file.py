@@ -13,13 +13,14 @@ from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
-from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.console.saved.fingerprint import NO_FINGERPRINT, Fingerprint
 from ktui.tui.console.saved.run import MAX_GROUPS, FieldChoice, Run, Sort, SortChoice
 
 MAX_GROUP_ENTRIES: Final = 500
 MAX_ENTRIES: Final = 4_000
 _MAX_TEXT_LENGTH: Final = 300
+_RENAMED_SCREENS: Final = {"moves": "reassignments", "may-stop": "safe-to-stop"}
+"""The current name of each screen whose sort order an earlier release saved under another name."""
 
 _Time = Annotated[float, Meta(ge=0, lt=2.0**33)]
 """Seconds since the epoch that can be displayed as a date."""
@@ -185,4 +186,4 @@ def _decode_entry(saved: _SavedEntry) -> TimelineEntry:
 def _current_table_name(stored: str) -> str:
     """Return the name of a table, which a file may have saved under an older name of its screen."""
     screen, slash, tab = stored.partition("/")
-    return OLDER_NAMES.get(screen, screen) + slash + tab
+    return _RENAMED_SCREENS.get(screen, screen) + slash + tab

@@ -2,7 +2,6 @@
 
 import re
 
-from ktui.tui.actions.older_names import OLDER_NAMES
 from ktui.tui.cli.screens import SCREENS
 from tests.benchmarks.peers.runs import RunCost
 from tests.benchmarks.peers.survey import admin, console
@@ -19,7 +18,7 @@ def test_every_command_has_a_row_or_a_reason():
 
 
 def test_every_screen_has_a_row_or_a_reason():
-    assert set(SCREENS) - OLDER_NAMES.keys() - console.UNTIMED <= {
+    assert set(SCREENS) - console.UNTIMED <= {
         step.name for step in console.steps(SIZES["small"])
     }
 

@@ -1,4 +1,4 @@
-"""The names that `[keys]`, `--screen`, addresses of the web view and saved sort orders may use for console commands."""
+"""The names of console commands that earlier releases used, and that `[keys]` in `config.toml` still accepts."""
 
 from __future__ import annotations
 
