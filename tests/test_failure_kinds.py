@@ -11,7 +11,7 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[1]
 MAY_MATCH_TEXT = {
-    "adapters/common/text_only_failures.py": "older recordings have no kind",
+    "adapters/recordings/older_failures.py": "older recordings have no kind",
     "adapters/client/protocol/compression.py": "a library's message",
     "adapters/connectors/worker.py": "a server's message",
 }

@@ -85,7 +85,8 @@ class QuotaWait:
                 await check()
         except (ConnectionLostError, ProtocolError) as error:
             # The caller would take these errors for a lost response to the change, which was never applied.
-            raise NoResponseError(f"the checks before its request failed: {error}") from error
+            message = f"the checks before its request failed: {error}"
+            raise NoResponseError(message).with_cause(error.cause) from error
         except NoResponseError as error:
             if self.is_stalled:
                 self._unreachable = error

@@ -478,7 +478,8 @@ class KafkaClient:
         except ConnectionLostError as error:
             # While the quorum has no leader, a broker holds the request, and would get the blame for the timeout.
             if self._has_no_controller():
-                raise ConnectionLostError(f"{error}, and the cluster has no active controller") from error
+                message = f"{error}, and the cluster has no active controller"
+                raise ConnectionLostError(message).with_cause(error.cause) from error
             raise
 
     def _may_be_dead(self, error: ConnectError) -> bool:
@@ -571,7 +572,7 @@ async def before_change[T](read: Awaitable[T]) -> T:
     try:
         return await read
     except (ConnectionLostError, ProtocolError) as error:
-        raise NoResponseError(str(error)) from None
+        raise NoResponseError(str(error)).with_cause(error.cause) from None
 
 
 async def _retry[T](

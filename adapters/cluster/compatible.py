@@ -4,16 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.common.text_only_failures import reports_unsupported
-
 KAFKA_COMPATIBLE: Final = "Kafka-compatible"
 """The `Broker.version` of a server whose API versions match no Apache Kafka release."""
 NOT_REPORTED: Final = "the server does not report this setting"
 """The suffix of the `MIN_ISR` failure's reason on servers that have no min.insync.replicas."""
 NO_MODE_REPORTED: Final = "the brokers do not report whether the cluster uses KRaft or ZooKeeper"
 """The reason why the controller is unknown on servers that have the APIs of neither mode."""
-
-
-def is_unsupported_reason(reason: str | None) -> bool:
-    """Return whether a reason that has no `FailureKind` says that the server lacks a feature."""
-    return reason is not None and reports_unsupported(reason)

@@ -201,7 +201,7 @@ class ControllerChanged:
     leaderless_s: float = 0.0
     """The time since the quorum's leader last responded, in the first report that there is none."""
     kind: FailureKind | None = None
-    """The cause that goes with `reason`, or None if there is only the text, as in older recordings."""
+    """The kind that goes with `reason`, or None if there is only the text."""
 
 
 @frozen

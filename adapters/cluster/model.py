@@ -12,12 +12,11 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE, is_unsupported_reason
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import AdapterError, FailureKind
-from ktui.adapters.common.text_only_failures import reports_denial
+from ktui.adapters.common.errors import AdapterError, FailureCause, FailureKind
 from ktui.frozen import frozen
 
 
@@ -270,14 +269,16 @@ class ReadFailure:
     is_urgent: bool = False
     """Whether `until` is near, or a warning without a time needs action."""
     kind: FailureKind | None = None
-    """The cause, or None if there is only the text, as in older recordings."""
+    """The kind, or None if there is only the text."""
+    cause: FailureCause | None = field(default=None, compare=False)
+    """The error's cause, which selects the advice. It is not recorded."""
 
     @classmethod
     def from_error(cls, what: str, where: str, error: Exception, since: float) -> ReadFailure:
         """Return the failure for an error, with its message and kind."""
-        return cls(
-            what, where, str(error), since, kind=error.kind if isinstance(error, AdapterError) else None
-        )
+        if isinstance(error, AdapterError):
+            return cls(what, where, str(error), since, kind=error.kind, cause=error.cause)
+        return cls(what, where, str(error), since)
 
     @property
     def broker(self) -> int | None:
@@ -293,26 +294,17 @@ class ReadFailure:
     @property
     def is_denied(self) -> bool:
         """Return whether the principal lacks a permission."""
-        return is_denied_reason(self.reason) if self.kind is None else self.kind is FailureKind.DENIED
+        return self.kind is FailureKind.DENIED
 
     @property
     def is_unsupported(self) -> bool:
         """Return whether the server does not offer this data at all. The data is unknown, but nothing is broken."""
-        if self.blocks:
-            return False
-        return (
-            is_unsupported_reason(self.reason) if self.kind is None else self.kind is FailureKind.UNSUPPORTED
-        )
+        return not self.blocks and self.kind is FailureKind.UNSUPPORTED
 
 
 def broker_location(broker: int) -> str:
     """Return the `where` of a failure on one broker. It is a stored key, which `ReadFailure.broker` reads back."""
     return f"broker {broker}"
-
-
-def is_denied_reason(reason: str | None) -> bool:
-    """Return whether a reason that has no `FailureKind` reports a missing permission."""
-    return reason is not None and reports_denial(reason)
 
 
 @frozen
@@ -394,7 +386,7 @@ class ClusterSnapshot:
     reported_topics: TopicMap | None = None
     """The topics as Kafka reports them, if they differ from `topics` by still listing missing brokers."""
     controller_failure_kind: FailureKind | None = None
-    """The cause that goes with `controller_reason`, or None if there is only the text, as in older recordings."""
+    """The kind that goes with `controller_reason`, or None if there is only the text."""
 
     def broker(self, broker_id: int) -> Broker | None:
         return next((broker for broker in self.brokers if broker.id == broker_id), None)

@@ -5,7 +5,8 @@ the boundary.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from enum import StrEnum
+from enum import Enum, StrEnum, auto
+from typing import NamedTuple, Self
 
 
 class ConnectStep(StrEnum):
@@ -20,7 +21,7 @@ class ConnectStep(StrEnum):
 
 
 class FailureKind(StrEnum):
-    """The cause of a failure. Code decides by the kind, never by the message. Recordings store the values."""
+    """The category of a failure. Code decides by the kind, never by the message. Recordings store the values."""
 
     OTHER = "other"
     REFUSED = "refused"
@@ -101,6 +102,41 @@ class FailureKind(StrEnum):
         return self.startswith(self.TUNNEL)
 
 
+class FailureDetail(Enum):
+    """A cause that needs a fix of its own, but shares its `FailureKind` with other causes.
+
+    Kinds appear in JSON, metrics and recordings, so they cannot be split. A detail is never printed or stored.
+    """
+
+    EXPIRED_SERVER_CERTIFICATE = auto()
+    FUTURE_SERVER_CERTIFICATE = auto()
+    REVOKED_SERVER_CERTIFICATE = auto()
+    SERVER_CERTIFICATE_NAME = auto()
+    """The server's certificate does not cover the host name."""
+    REVOCATION_LIST = auto()
+    """The configured revocation list cannot be used."""
+    REJECTED_CLIENT_CERTIFICATE = auto()
+    FUTURE_CLIENT_CERTIFICATE = auto()
+    TLS_RESTRICTIONS = auto()
+    """The server accepts none of the enabled TLS versions or cipher suites."""
+    SASL_MECHANISM = auto()
+    """The listener does not offer the mechanism."""
+    NOT_SASL = auto()
+    CHROOT = auto()
+    """ZooKeeper has no Kafka cluster at the chroot."""
+
+
+type FailureCause = FailureKind | FailureDetail
+"""What selects the advice for a failure. Unlike the failure's kind, it may be a guess."""
+
+
+class Explanation(NamedTuple):
+    """The text that explains a failure, and its cause if the text says more than the failure's kind."""
+
+    reason: str
+    cause: FailureCause | None = None
+
+
 class AdapterError(Exception):
     """The base class for expected failures of anything outside the process."""
 
@@ -108,13 +144,26 @@ class AdapterError(Exception):
     kind = FailureKind.OTHER
     states_outcome = False
     """Whether the message already says that a change was not applied."""
+    _cause: FailureCause | None = None
+
+    @property
+    def cause(self) -> FailureCause:
+        """Return the most specific cause that is known or suspected, which is the kind by default."""
+        return self._cause or self.kind
+
+    def with_cause(self, cause: FailureCause | None) -> Self:
+        """Set the cause without changing the kind, and return the error. Pass on the cause of any quoted error."""
+        self._cause = cause
+        return self
 
 
 class ConnectError(AdapterError):
     """Raised when a connection cannot be established. It carries the address, the failed stage and the reason."""
 
-    def __init__(self, address: str, step: ConnectStep, reason: str, kind: FailureKind) -> None:
-        is_hung = step is ConnectStep.PROTOCOL and reason.startswith("no response within")
+    def __init__(
+        self, address: str, step: ConnectStep, reason: str, kind: FailureKind, *, is_step_known: bool = True
+    ) -> None:
+        is_hung = is_step_known and step is ConnectStep.PROTOCOL and kind is FailureKind.TIMEOUT
         self.detail = f"connected, but {reason}" if is_hung else f"{step}: {reason}"
         super().__init__(f"{address}: {self.detail}")
         self.address = address
@@ -162,6 +211,7 @@ class AdvertisedAddressError(ConnectError):
         self, failure: ConnectError, *, broker: int, bootstrap: str, is_only_broker: bool = False
     ) -> None:
         super().__init__(failure.address, failure.step, failure.reason, failure.kind)
+        self.with_cause(failure.cause)
         self.broker = broker
         self.also_at = bootstrap if is_only_broker else None
         """A working address of the same broker, or None if it is unknown where the bootstrap address leads."""
@@ -182,6 +232,7 @@ class AllAddressesFailedError(ConnectError):
         super().__init__(
             ", ".join(failure.address for failure in failures), first.step, first.reason, first.kind
         )
+        self.with_cause(first.cause)
         self.failures = tuple(failures)
         messages = list(dict.fromkeys(map(str, (first, *failures))))
         shown = messages[:4]

@@ -115,9 +115,11 @@ def _first_setting(config: Mapping[str, Any], *names: str) -> str | None:
 def worker_http_error(url: str, error: HttpError, *, is_change: bool, sent_config: bool) -> AdapterError:
     """Return the exception that corresponds to a failed request to a worker."""
     if error.outcome is Outcome.NOT_SENT:
-        return NoResponseError(f"Cannot connect to the Connect worker at {url}: {error}.")
+        return NoResponseError(f"Cannot connect to the Connect worker at {url}: {error}.").with_cause(
+            error.cause
+        )
     if error.status is None:
-        return ConnectionLostError(f"{url} did not respond: {error}.")
+        return ConnectionLostError(f"{url} did not respond: {error}.").with_cause(error.cause)
     code = error.status
     body = error.body
     detail = _error_detail(body)

@@ -14,7 +14,13 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, ReadableRange
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    FailureCause,
+    NoResponseError,
+    RequestError,
+)
 from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.steps import StepTimer
@@ -68,6 +74,7 @@ class TopicLog:
         self.id = topic.id
         self.faults: dict[int, str] = {}
         """The reason that a partition was not read to the end, by partition."""
+        self._fault_cause: FailureCause | None = None
         self.damage: dict[int, str] = {}
         """A description of an unreadable batch that was skipped, by partition."""
         self.held_back: dict[int, range] = {}
@@ -92,7 +99,8 @@ class TopicLog:
         }
         if errors and len(errors) == len(results):
             raise next(iter(errors.values()))
-        self.faults |= {partition: str(error) for partition, error in errors.items()}
+        for partition, error in errors.items():
+            self._add_fault(partition, error)
         readable = {
             partition: result for partition, result in results.items() if isinstance(result, ReadableRange)
         }
@@ -195,7 +203,7 @@ class TopicLog:
         except AuthorizationError:
             raise
         except AdapterError as error:
-            self.faults[partition] = str(error)
+            self._add_fault(partition, error)
             return False
         for reason in stream.damage.values():
             self.damage[partition] = reason
@@ -203,6 +211,14 @@ class TopicLog:
             truncated = f"the log now ends at offset {stream.position:,}"
             self.faults[partition] = _STILL_OPEN if stream.is_held_back else truncated
         return not stream.is_done
+
+    def _add_fault(self, partition: int, error: AdapterError) -> None:
+        self.faults[partition] = str(error)
+        self._fault_cause = error.cause
+
+    def unread_error(self) -> NoResponseError:
+        """Return the error that says which parts of the topic could not be read."""
+        return NoResponseError(" ".join(self.error_messages())).with_cause(self._fault_cause)
 
     def error_messages(self) -> tuple[str, ...]:
         """Return one message for each reason that part of the topic could not be read."""

@@ -178,7 +178,8 @@ class GroupReader(GroupLister):
         hidden = [detail for detail in details if detail.is_partial]
         if hidden:
             where = f"group {hidden[0].name}" if len(hidden) == 1 else f"{len(hidden)} groups"
-            fault = ReadFailure("lag", where, hidden[0].reason or "needs Describe on Topic", time.time())
+            reason = hidden[0].reason or "needs Describe on Topic"
+            fault = ReadFailure("lag", where, reason, time.time(), kind=FailureKind.DENIED)
             self._faults[fault.what, fault.where] = fault
 
     async def settings_of(self, details: Iterable[GroupDetail]) -> Mapping[str, TopicSettings]:

@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.concurrency import gather_all, gather_pair
-from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.common.errors import AdapterError, FailureKind, NotSupportedError, RequestError
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListing, GroupType, Member
 from ktui.adapters.groups.requests.describe_groups import describe_groups
@@ -52,6 +52,8 @@ class GroupReport:
     """
     is_loading: bool = False
     """Whether the broker has just become the coordinator, and is still loading the group."""
+    failure_kind: FailureKind | None = None
+    """The kind of the error that `reason` quotes, if any."""
 
 
 def batches[T](items: Sequence[T], size: int) -> Iterable[Sequence[T]]:
@@ -214,6 +216,7 @@ def _build_report(
         is_loading=ErrorCode.COORDINATOR_LOAD_IN_PROGRESS in codes,
         is_partial=isinstance(description, RequestError)
         and description.code == ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+        failure_kind=errors[0].kind if errors else None,
     )
 
 

@@ -7,6 +7,8 @@ from enum import Enum, auto
 from http import HTTPStatus
 from typing import Final
 
+from ktui.adapters.common.errors import FailureKind
+
 _NOT_APPLIED: Final = re.compile(
     rb'"error_code"\s*:\s*50004\b|rebalance is expected|Failed to find any class'
 )
@@ -31,6 +33,9 @@ class Outcome(Enum):
 
 class HttpError(Exception):
     """An HTTP request failed. The message is a short reason, without the URL's path or the response's body."""
+
+    cause: FailureKind | None = None
+    """The cause if the tunnel to the server has failed."""
 
     def __init__(
         self,

@@ -20,7 +20,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.formats import format_limit
 from ktui.adapters.http.connections import FAILURES, HttpPool, HttpsPool, NotSentError
 from ktui.adapters.http.errors import HttpError, Outcome, ResponseTooLargeError
-from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui.frozen import frozen
 
 _MAX_IDLE_CONNECTIONS: Final = 16
@@ -94,9 +94,9 @@ class Transport:
             )
             return self._read(response)
         except NotSentError as error:
-            raise HttpError(self._explain(pool, error.__cause__ or error), Outcome.NOT_SENT) from None
+            raise self._failure(pool, error.__cause__ or error, Outcome.NOT_SENT) from None
         except FAILURES as error:
-            raise HttpError(self._explain(pool, error), Outcome.UNKNOWN) from None
+            raise self._failure(pool, error, Outcome.UNKNOWN) from None
 
     def _read(self, response: urllib3.BaseHTTPResponse) -> Response:
         """Read a response within the size limit. Its connection is reused only if it was read to the end."""
@@ -139,13 +139,17 @@ class Transport:
         manager.pool_classes_by_scheme = pool_classes
         return manager.connection_from_url(f"{url.scheme}://{url.netloc}")
 
-    def _explain(self, pool: urllib3.HTTPConnectionPool, error: BaseException) -> str:
-        """Return why a request got no response. This blocks, because a tunnel may probe the server."""
+    def _failure(self, pool: urllib3.HTTPConnectionPool, error: BaseException, outcome: Outcome) -> HttpError:
+        """Return the error for a request without a response. This blocks, because a tunnel may probe the server."""
         cause = _underlying_error(error)
         if self._via is not None and isinstance(cause, Exception):
             cause = self._via.explain_error(Address(pool.host, pool.port or 0), cause)
         reason = _describe(cause, self._ca_advice, self._host_check)
-        return reason if pool.proxy is None else f"{reason} (through the proxy {pool.proxy.netloc})"
+        route = "" if pool.proxy is None else f" (through the proxy {pool.proxy.netloc})"
+        failure = HttpError(reason + route, outcome)
+        if isinstance(cause, TunnelError):
+            failure.cause = cause.cause
+        return failure
 
 
 def _read_into(body: bytearray, response: urllib3.BaseHTTPResponse, max_bytes: int) -> None:

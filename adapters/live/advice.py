@@ -11,6 +11,8 @@ from ktui.adapters.common.errors import (
     AdvertisedAddressError,
     ConnectError,
     ConnectStep,
+    FailureCause,
+    FailureDetail,
     FailureKind,
     NoResponseError,
     RequestError,
@@ -18,7 +20,6 @@ from ktui.adapters.common.errors import (
     ZooKeeperConnectError,
 )
 from ktui.adapters.common.open_files import OPEN_FILES_ADVICE
-from ktui.adapters.common.text_only_failures import reported_cause
 
 _ADVICE_BY_STEP: Final = {
     ConnectStep.NAME: "check the host name and this machine's DNS settings",
@@ -28,7 +29,7 @@ _ADVICE_BY_STEP: Final = {
     ConnectStep.SASL: "check sasl.mechanism, the username and the password",
     ConnectStep.PERMISSION: "ask an administrator for this permission",
 }
-_ADVICE_BY_KIND: Final[Mapping[FailureKind | None, str]] = {
+_ADVICE_BY_KIND: Final[Mapping[FailureKind, str]] = {
     FailureKind.LOGIN_TIMEOUT: "check the brokers' logs and the service that verifies credentials, such as LDAP",
     FailureKind.TICKET: "run kinit",
     FailureKind.KEYTAB: (
@@ -57,7 +58,7 @@ _CONNECTION_LIMITS_ADVICE: Final = (
     "If the settings are right, check the broker's max.connections.per.ip, and the connection_creation_rate quota "
     "of this host"
 )
-_PATH_ADVICE: Final[Mapping[str, str]] = {
+_PATH_ADVICE: Final[Mapping[FailureCause, str]] = {
     FailureKind.OPEN_FILES: OPEN_FILES_ADVICE,
     FailureKind.TUNNEL_SSH_HOST_KEY: "connect once with ssh to verify and accept the host key",
     FailureKind.TUNNEL_SSH_LOGIN: (
@@ -72,38 +73,44 @@ _PATH_ADVICE: Final[Mapping[str, str]] = {
     FailureKind.TUNNEL_PROXY: "check the --via proxy, and that it is allowed to connect to this address",
 }
 """The suggestions for failures on this machine, or of the SSH tunnel, proxy or command in front of the server."""
-_ADVICE_BY_CAUSE: Final[Mapping[str, str]] = {
+_ADVICE_BY_CAUSE: Final[Mapping[FailureCause, str]] = {
     **_PATH_ADVICE,
     FailureKind.WRONG_CLUSTER: (
         "check advertised.listeners and any port forwarding, and find out which server listens at "
         "this address"
     ),
     FailureKind.UNKNOWN_ADDRESS: "check the broker ID, and that the broker is running",
-    "future-client-certificate": "check this machine's clock, or use a certificate that is already valid",
-    "rejected-client-certificate": "renew the certificate (ssl.keystore.*), or add its CA to the brokers' truststore",
+    FailureDetail.FUTURE_CLIENT_CERTIFICATE: (
+        "check this machine's clock, or use a certificate that is already valid"
+    ),
+    FailureDetail.REJECTED_CLIENT_CERTIFICATE: (
+        "renew the certificate (ssl.keystore.*), or add its CA to the brokers' truststore"
+    ),
     FailureKind.CLIENT_CERTIFICATE: "set a client certificate with ssl.keystore.*, or use another listener",
-    "expired-server-certificate": "renew the server's certificate, or check this machine's clock",
-    "revoked-certificate": "replace the server's certificate",
-    "revocation-list": "use a current revocation list from the CA that issued the server's certificate",
-    "tls-restrictions": "compare ssl.enabled.protocols, ssl.protocol and ssl.cipher.suites with the server's",
-    "future-server-certificate": "check this machine's clock",
-    "server-certificate-name": "connect with a host name that the certificate covers",
+    FailureDetail.EXPIRED_SERVER_CERTIFICATE: "renew the server's certificate, or check this machine's clock",
+    FailureDetail.REVOKED_SERVER_CERTIFICATE: "replace the server's certificate",
+    FailureDetail.REVOCATION_LIST: (
+        "use a current revocation list from the CA that issued the server's certificate"
+    ),
+    FailureDetail.TLS_RESTRICTIONS: (
+        "compare ssl.enabled.protocols, ssl.protocol and ssl.cipher.suites with the server's"
+    ),
+    FailureDetail.FUTURE_SERVER_CERTIFICATE: "check this machine's clock",
+    FailureDetail.SERVER_CERTIFICATE_NAME: "connect with a host name that the certificate covers",
     FailureKind.SERVER_CERTIFICATE: "add the server's CA certificate to the truststore (ssl.truststore.*)",
     FailureKind.TLS_REQUIRED: "set security.protocol to SSL or SASL_SSL",
     FailureKind.NOT_TLS: (
         "use a TLS port, or set security.protocol to PLAINTEXT or SASL_PLAINTEXT to connect "
         "without encryption"
     ),
-    "sasl-mechanism": "set sasl.mechanism to one of the enabled mechanisms",
-    "not-sasl": "set security.protocol to SSL or PLAINTEXT, or use another port",
+    FailureDetail.SASL_MECHANISM: "set sasl.mechanism to one of the enabled mechanisms",
+    FailureDetail.NOT_SASL: "set security.protocol to SSL or PLAINTEXT, or use another port",
     FailureKind.SASL_REQUIRED: (
         "set security.protocol to SASL_SSL or SASL_PLAINTEXT, with sasl.mechanism and credentials"
     ),
     FailureKind.TOKEN_ENDPOINT: _ADVICE_BY_KIND[FailureKind.TOKEN_ENDPOINT],
     FailureKind.TOKEN: _ADVICE_BY_KIND[FailureKind.TOKEN],
 }
-"""The suggestions for each kind, and for the finer causes that `reported_cause` returns."""
-
 
 _ZOOKEEPER_ADVICE_BY_STEP: Final = {
     ConnectStep.NAME: _ADVICE_BY_STEP[ConnectStep.NAME],
@@ -115,9 +122,11 @@ _ZOOKEEPER_ADVICE_BY_STEP: Final = {
         "set zookeeper.auth or zookeeper.sasl.jaas.config in the --zk-config file to credentials with read access"
     ),
 }
-_ZOOKEEPER_ADVICE_BY_CAUSE: Final[Mapping[str, str]] = {
+_ZOOKEEPER_ADVICE_BY_CAUSE: Final[Mapping[FailureCause, str]] = {
     **_PATH_ADVICE,
-    "chroot": "use the chroot from the brokers' zookeeper.connect, which is everything from the first slash",
+    FailureDetail.CHROOT: (
+        "use the chroot from the brokers' zookeeper.connect, which is everything from the first slash"
+    ),
     FailureKind.CLIENT_CERTIFICATE: "set zookeeper.ssl.keystore.location in the --zk-config file",
     FailureKind.SERVER_CERTIFICATE: (
         "add the server's CA certificate to zookeeper.ssl.truststore.location in the --zk-config file"
@@ -130,47 +139,43 @@ _ZOOKEEPER_ADVICE_BY_CAUSE: Final[Mapping[str, str]] = {
         "use the secureClientPort, or set zookeeper.ssl.client.enable=false to connect without encryption"
     ),
 }
-_KINDS_WITH_FINER_CAUSES: Final = (FailureKind.CLIENT_CERTIFICATE, FailureKind.SERVER_CERTIFICATE)
-"""These kinds are public and cannot be split, although their causes need different fixes."""
 
 
 def connection_advice(
     step: ConnectStep,
-    reason: str,
+    kind: FailureKind,
+    cause: FailureCause,
     *,
     is_advertised: bool = False,
     address: str = "HOST:PORT",
     also_at: str | None = None,
-    kind: FailureKind | None = None,
 ) -> str:
     """Return a suggested fix for a failed broker connection, as a clause that follows the error.
 
     Set `is_advertised` if `address` came from the cluster's advertised listeners. `also_at` is a working address of
     the same broker.
     """
+    specific = _ADVICE_BY_CAUSE.get(cause)
     if is_advertised and step in (ConnectStep.NAME, ConnectStep.CONNECT):
-        return _match_advice(reason, kind) or advertised_address_advice(address, also_at)
+        return specific or advertised_address_advice(address, also_at)
     if kind is FailureKind.TIMEOUT and step in (ConnectStep.TLS, ConnectStep.SASL):
-        return _match_advice(reason, kind) or _HANDSHAKE_TIMEOUT_ADVICE
+        return _HANDSHAKE_TIMEOUT_ADVICE
     if kind is FailureKind.TIMEOUT and step is ConnectStep.PROTOCOL:
-        return _match_advice(reason, kind) or _SILENT_PORT_ADVICE
+        return _SILENT_PORT_ADVICE
     if kind is FailureKind.CLOSED:
         # An advertised address comes from a bootstrap server that has accepted the same settings.
-        settings = (
-            "" if is_advertised else f" Otherwise, {_match_advice(reason, kind) or _ADVICE_BY_STEP[step]}."
-        )
+        settings = "" if is_advertised else f" Otherwise, {specific or _ADVICE_BY_STEP[step]}."
         return f"{_PROXY_ADVICE}.{settings} {_CONNECTION_LIMITS_ADVICE}"
-    return _ADVICE_BY_KIND.get(kind) or _match_advice(reason, kind) or _ADVICE_BY_STEP[step]
+    return _ADVICE_BY_KIND.get(kind) or specific or _ADVICE_BY_STEP[step]
 
 
-def controller_advice(step: ConnectStep, reason: str, kind: FailureKind | None = None) -> str:
+def controller_advice(step: ConnectStep, kind: FailureKind, cause: FailureCause) -> str:
     """Return a suggested fix for a failed connection to a KRaft controller."""
     if step is ConnectStep.CONNECT:
-        return (
-            _match_advice(reason, kind)
-            or "check the port and the firewall, and that the controller is running"
+        return _ADVICE_BY_CAUSE.get(
+            cause, "check the port and the firewall, and that the controller is running"
         )
-    advice = connection_advice(step, reason, kind=kind)
+    advice = connection_advice(step, kind, cause)
     if step is ConnectStep.NAME:
         return advice
     return f"{advice}. If the controllers need their own settings, use --controller-command-config"
@@ -178,7 +183,7 @@ def controller_advice(step: ConnectStep, reason: str, kind: FailureKind | None =
 
 def zookeeper_advice(error: ZooKeeperConnectError) -> str:
     """Return a suggested fix for a failed ZooKeeper connection."""
-    return _match_advice(error.reason, error.kind, is_zookeeper=True) or _ZOOKEEPER_ADVICE_BY_STEP[error.step]
+    return _ZOOKEEPER_ADVICE_BY_CAUSE.get(error.cause) or _ZOOKEEPER_ADVICE_BY_STEP[error.step]
 
 
 def with_advice(error: AdapterError) -> str:
@@ -188,28 +193,17 @@ def with_advice(error: AdapterError) -> str:
     if isinstance(error, AdvertisedAddressError):
         advice = connection_advice(
             error.step,
-            error.reason,
+            error.kind,
+            error.cause,
             is_advertised=True,
             address=error.address,
             also_at=error.also_at,
-            kind=error.kind,
         )
         return f"{error}; {advice}"
     if isinstance(error, ConnectError):
-        return f"{error}; {connection_advice(error.step, error.reason, kind=error.kind)}"
+        return f"{error}; {connection_advice(error.step, error.kind, error.cause)}"
     if isinstance(error, RequestError) and error.name == "MISMATCHED_ENDPOINT_TYPE":
         return f"{error}; use -b for a broker's address and --bootstrap-controller for a controller's"
-    suggestion = (
-        _match_advice(str(error), error.kind)
-        if isinstance(error, NoResponseError | WrongClusterError)
-        else None
-    )
-    return f"{str(error).rstrip('.')}; {suggestion}" if suggestion else str(error)
-
-
-def _match_advice(reason: str, kind: FailureKind | None, *, is_zookeeper: bool = False) -> str | None:
-    """Return the suggestion for a kind, or for the cause in `reason` if the kind does not determine the fix."""
-    table = _ZOOKEEPER_ADVICE_BY_CAUSE if is_zookeeper else _ADVICE_BY_CAUSE
-    if kind is not None and kind in table and kind not in _KINDS_WITH_FINER_CAUSES:
-        return table[kind]
-    return table.get(reported_cause(reason, is_zookeeper=is_zookeeper) or kind or FailureKind.OTHER)
+    if isinstance(error, NoResponseError | WrongClusterError) and error.cause in _ADVICE_BY_CAUSE:
+        return f"{str(error).rstrip('.')}; {_ADVICE_BY_CAUSE[error.cause]}"
+    return str(error)

@@ -17,7 +17,7 @@ from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import ClusterSource
 from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
-from ktui.adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
+from ktui.adapters.common.errors import ConnectStep, FailureKind, WrongClusterError, ZooKeeperConnectError
 from ktui.adapters.common.poll_loop import PollLoop, listing_loops
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.live.advice import with_advice
@@ -384,9 +384,9 @@ def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> 
     if isinstance(error := poll.last_error(), WrongClusterError):
         raise error
     for address, message in poll.controller.foreign.items():
-        raise WrongClusterError(f"{address}: {message}")
+        raise WrongClusterError(f"{address}: {message}").with_cause(FailureKind.WRONG_CLUSTER)
     if zookeeper is not None and (mismatch := zookeeper.wrong_cluster()):
-        raise WrongClusterError(mismatch)
+        raise WrongClusterError(mismatch).with_cause(FailureKind.WRONG_CLUSTER)
 
 
 def make_cluster[Maker: SnapshotPublisher = StatePublisher](

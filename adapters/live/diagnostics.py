@@ -35,6 +35,7 @@ from ktui.adapters.common.errors import (
     ClusterMismatchError,
     ConnectError,
     ConnectStep,
+    FailureCause,
     FailureKind,
 )
 from ktui.adapters.polling.proxied_release import infer_broker_release
@@ -75,7 +76,8 @@ class ConnectionCheck:
     """Set if all steps succeeded, but the address leads to another cluster."""
     also_at: Address | None = None
     """A working bootstrap address, if the cluster has only this broker and the address must therefore lead to it."""
-    kind: FailureKind | None = None
+    kind: FailureKind = FailureKind.OTHER
+    cause: FailureCause = FailureKind.OTHER
     shared: SharedAddress | None = None
     """Set if other brokers advertise this address too, and it is not known to lead to this broker."""
     wrong_address: str | None = None
@@ -238,18 +240,21 @@ async def check_connection(
         versions = await client.on_broker(ApiKey.API_VERSIONS, address, api_versions)
         cluster_id = await client.on_broker(ApiKey.METADATA, address, read_cluster_id)
     except AdapterError as error:
-        failure = (
-            error
-            if isinstance(error, ConnectError)
-            else first_request_error(str(address), str(error), error.kind)
-        )
+        failure = error if isinstance(error, ConnectError) else first_request_error(str(address), error)
         before = _STEP_ORDER.index(failure.step) if failure.step in _STEP_ORDER else len(_STEP_ORDER)
         completed = tuple(step for step in _STEP_ORDER[:before] if _is_step_applicable(step, security))
         reason = failure.reason
         if isinstance(failure, AuthenticationBackoffError) and failure.address != str(address):
             reason += f" (reported by {failure.address}; not retried here, to avoid locking the account)"
         return ConnectionCheck(
-            what, address, completed, failure.step, reason, perf_counter() - started_at, kind=failure.kind
+            what,
+            address,
+            completed,
+            failure.step,
+            reason,
+            perf_counter() - started_at,
+            kind=failure.kind,
+            cause=failure.cause,
         )
     finally:
         await pool.close()

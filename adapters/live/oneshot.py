@@ -645,7 +645,7 @@ class OpenCluster:
         require_one_cluster(self._cluster.poll, self._cluster.zookeeper)
         if not self._for_change:
             for problem in check_cluster_mismatch(self._publisher.snapshot()):
-                raise WrongClusterError(problem.reason)
+                raise WrongClusterError(problem.reason).with_cause(FailureKind.WRONG_CLUSTER)
 
     def _raise_if_failed(self) -> None:
         """Raise an error if this is the wrong cluster, or if no source responds and no brokers are known."""
@@ -700,8 +700,10 @@ def require_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     """
     if snapshot.is_loaded:
         return snapshot
-    reasons = [f": {fault.reason}" for fault in snapshot.faults if fault.what == TOPICS]
-    raise NoResponseError("the topics could not be read" + "".join(reasons[:1]))
+    message = "the topics could not be read"
+    if (fault := next((fault for fault in snapshot.faults if fault.what == TOPICS), None)) is None:
+        raise NoResponseError(message)
+    raise NoResponseError(f"{message}: {fault.reason}").with_cause(fault.kind)
 
 
 def _create_state_publisher(changed: asyncio.Event) -> SnapshotPublisher:

@@ -16,7 +16,13 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.common.concurrency import in_background
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError, RequestError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    FailureKind,
+    NotSupportedError,
+    RequestError,
+)
 from ktui.adapters.common.gc_tuning import freeze_loaded_objects
 from ktui.adapters.metadata_log.controllers import ControllerDirectory
 from ktui.adapters.metadata_log.follower import LogFollower
@@ -118,7 +124,7 @@ class MetadataLogSource:
                 self._fall_back_to_polling(str(error))
                 await self._wait_for_version_change()
             except (AuthorizationError, NotSupportedError) as error:
-                self._fall_back_to_polling(str(error))
+                self._fall_back_to_polling(str(error), error.kind)
                 await self._sleep(REFUSED_BACKOFF_S)
             except AdapterError as error:
                 self._handle_failure(error)
@@ -206,12 +212,12 @@ class MetadataLogSource:
         if silent_since is None or time.monotonic() - silent_since > FALLBACK_AFTER_S:
             self._fall_back_to_polling(str(error))
 
-    def _fall_back_to_polling(self, reason: str) -> None:
+    def _fall_back_to_polling(self, reason: str, kind: FailureKind | None = None) -> None:
         """Report why the log is unavailable, and mark it as stale so that the brokers are polled instead."""
         if reason != self._fault:
             self._fault = reason
             message = f"{reason}; polling the brokers instead"
-            self._sink([SourceState(self._stamp(), WHAT, WHERE, message, blocks=True)])
+            self._sink([SourceState(self._stamp(), WHAT, WHERE, message, blocks=True, kind=kind)])
         self._poll_state.log.set_state(LogState.STALE)
 
     async def _sleep(self, seconds: float) -> None:

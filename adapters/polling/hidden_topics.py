@@ -120,7 +120,7 @@ class HiddenTopics:
                     has_visible, len(self.names) if may_query or self._state.may_see_disks else None
                 )
 
-    def _incomplete_reason(self) -> str | None:
+    def _incomplete_reason(self) -> tuple[str, FailureKind] | None:
         """Return why a count of zero hidden topics is inconclusive, or None if it can be trusted.
 
         Unless every topic matters, one broker's listing is enough: a silent broker is reported as a fault of
@@ -136,7 +136,10 @@ class HiddenTopics:
             if len(failures) < len(self._state.up):
                 return None
         return next(
-            (f"broker {broker} did not list its replicas: {error}" for broker, error in failures.items()),
+            (
+                (f"broker {broker} did not list its replicas: {error}", error.kind)
+                for broker, error in failures.items()
+            ),
             None,
         )
 
@@ -189,7 +192,9 @@ class HiddenTopics:
             self._failures[broker] = error
             return ()
 
-    def _report_count(self, has_visible: bool, hidden: int | None, gap: str | None = None) -> None:
+    def _report_count(
+        self, has_visible: bool, hidden: int | None, gap: tuple[str, FailureKind] | None = None
+    ) -> None:
         """Set or clear the fault about hidden topics.
 
         A count of None is unknown, either for the reason `gap` or for lack of a permission.
@@ -203,7 +208,8 @@ class HiddenTopics:
                 *fault, hidden_topics_message(hidden, is_any=has_visible), kind=FailureKind.DENIED
             )
         elif gap is not None:
-            self._state.set_fault(*fault, gap)
+            reason, kind = gap
+            self._state.set_fault(*fault, reason, kind=kind)
         elif hidden is None:
             self._state.set_fault(
                 *fault,

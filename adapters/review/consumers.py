@@ -47,7 +47,7 @@ class GroupSurvey(GroupLister):
     ) -> None:
         super().__init__(pool, snapshot, timeout_s=timeout_s)
         self._topics = topics
-        self._unreadable: dict[str, str] = {}
+        self._unreadable: dict[str, tuple[str, FailureKind | None]] = {}
 
     async def run(self) -> None:
         """List and read all groups, and record a fault for each reason why some may be missing."""
@@ -65,9 +65,9 @@ class GroupSurvey(GroupLister):
             fault for fault in self.faults if fault.what == JobKind.GROUPS and fault.kind is not None
         )
         if self._unreadable:
-            name, reason = min(self._unreadable.items())
+            name, (reason, kind) = min(self._unreadable.items())
             more = len(self._unreadable) - 1
-            self._add_fault(name + and_more(more), reason)
+            self._add_fault(name + and_more(more), reason, kind)
 
     async def _check_visibility(self) -> None:
         """Record a fault unless the brokers list every group. They omit hidden and offline groups silently."""
@@ -85,7 +85,8 @@ class GroupSurvey(GroupLister):
             for batch in batches(selected, GROUPS_PER_REQUEST):
                 for name, report in (await read_groups(link, batch, with_members=with_members)).items():
                     if report.offsets is None or (with_members and report.seen is None):
-                        self._unreadable[name] = report.reason or "the coordinator omitted the group"
+                        reason = report.reason or "the coordinator omitted the group"
+                        self._unreadable[name] = reason, report.failure_kind
                     if report.is_loading or report.has_moved:
                         self._add_fault(OFFSETS_TOPIC, UNLOADED, FailureKind.OTHER)
                     self._add_group(name, report)
@@ -94,7 +95,7 @@ class GroupSurvey(GroupLister):
         """Add a group to the topics on which it has offsets or members."""
         uses = topics_of(report)
         if not uses and report.seen is not None and _awaits_assignment(report.seen):
-            self._unreadable[name] = _REBALANCING_REASON
+            self._unreadable[name] = _REBALANCING_REASON, None
         for topic, use in uses.items():
             if (facts := self._topics.get(topic)) is not None:
                 facts.groups.append(GroupPosition(name, *use))

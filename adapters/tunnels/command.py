@@ -26,6 +26,7 @@ class CommandTunnel(Tunnel):
     """A tunnel that runs one process per connection. Arguments are passed directly, without a shell."""
 
     opens_before_connecting = True
+    _REFUSAL_CAUSE = FailureKind.TUNNEL_COMMAND
 
     def __init__(self, command: str) -> None:
         """Parse the command. Raises ConfigError if it cannot be split or lacks `{host}` or `{port}`."""

@@ -102,7 +102,9 @@ class Proxy(Tunnel):
         self, address: Address, reason: str, kind: FailureKind = FailureKind.TUNNEL_PROXY
     ) -> TunnelError:
         """Build the error for an address that the proxy cannot reach."""
-        return tunnel_error(f"the proxy {self._address} cannot reach {address}: {reason}", kind)
+        return tunnel_error(
+            f"the proxy {self._address} cannot reach {address}: {reason}", kind, FailureKind.TUNNEL_PROXY
+        )
 
     def _authentication_error(self) -> TunnelError | CredentialsRejectedError:
         """Build the error for missing or rejected proxy credentials."""

@@ -6,7 +6,7 @@ import re
 import socket
 import ssl
 from abc import ABC, abstractmethod
-from typing import Final
+from typing import ClassVar, Final
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import FailureKind
@@ -23,12 +23,15 @@ class TunnelError(OSError):
     """Raised when a tunnel fails. The message names the hop that failed and the reason."""
 
     kind = FailureKind.TUNNEL
-    """The cause. It is `TUNNEL` or one of its kinds, unless the tunnel has reported a failure of the destination."""
+    """`TUNNEL` or one of its kinds, unless the tunnel has reported a failure of the destination."""
+    cause = FailureKind.TUNNEL
+    """The kind that selects the advice. A tunnel may be at fault even if it reports a failure of the destination."""
 
 
-def tunnel_error(reason: str, kind: FailureKind) -> TunnelError:
+def tunnel_error(reason: str, kind: FailureKind, cause: FailureKind | None = None) -> TunnelError:
     error = TunnelError(reason)
     error.kind = kind
+    error.cause = cause or kind
     return error
 
 
@@ -41,6 +44,8 @@ class Tunnel(ABC):
 
     opens_before_connecting = False
     """Whether `open` returns before the far end has connected, so that an unreachable address shows as EOF."""
+    _REFUSAL_CAUSE: ClassVar[FailureKind | None] = None
+    """The kind whose advice applies if the tunnel reports that the destination has refused the connection."""
 
     def __init__(self, label: str, written: str | None = None) -> None:
         self.label = label
@@ -83,11 +88,10 @@ class Tunnel(ABC):
         if not isinstance(error, EOFError | ConnectionError | ssl.SSLEOFError):
             return error
         reason = self.disconnect_reason(address)
-        return (
-            error
-            if reason is None
-            else tunnel_error(reason, self._disconnect_kinds.get(address, TunnelError.kind))
-        )
+        if reason is None:
+            return error
+        kind = self._disconnect_kinds.get(address, TunnelError.kind)
+        return tunnel_error(reason, kind, self._REFUSAL_CAUSE if kind is FailureKind.REFUSED else None)
 
     def disconnect_reason(self, address: Address) -> str | None:
         """Return why the tunnel just dropped a connection to this address, or None if the server closed it.

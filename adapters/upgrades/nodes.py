@@ -23,6 +23,7 @@ from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    FailureCause,
     NoResponseError,
     NotSupportedError,
     RequestError,
@@ -46,6 +47,8 @@ class NodeReader:
         self._controller_client: Final = controller_client
         self._named: Final = named_controllers
         self._gaps: Final[dict[Evidence, str]] = {}
+        self._silence_cause: FailureCause | None = None
+        """The cause of the first failure to reach a broker."""
 
     async def read(self) -> UpgradeFacts:
         """Return the facts about the nodes. Raises AdapterError if no broker responds or none is Apache Kafka."""
@@ -56,7 +59,8 @@ class NodeReader:
         results = await asyncio.gather(*(self._read_broker(b.id, Address(b.host, b.port)) for b in active))
         brokers = [broker for broker in results if broker is not None]
         if not brokers:
-            raise NoResponseError(self._gaps.get(Evidence.NODES, "the cluster has no active broker"))
+            reason = self._gaps.get(Evidence.NODES, "the cluster has no active broker")
+            raise NoResponseError(reason).with_cause(self._silence_cause)
         if any(broker.mode is Mode.UNKNOWN or broker.release_text == KAFKA_COMPATIBLE for broker in brokers):
             raise NotSupportedError(
                 "the server is not Apache Kafka, so ktui does not know its releases or upgrade rules"
@@ -84,6 +88,7 @@ class NodeReader:
             raise
         except AdapterError as error:
             self._gaps.setdefault(Evidence.NODES, f"broker {broker}: {error}")
+            self._silence_cause = self._silence_cause or error.cause
             return None
         node = Node(broker, str(address), versions, is_broker=True, is_controller=False)
         try:
@@ -95,20 +100,22 @@ class NodeReader:
     async def describe_quorum_directly(self, brokers: Sequence[Node]) -> QuorumResponse:
         """Describe the quorum at its leader, as ZooKeeper-mode brokers do not forward that. Raises AdapterError."""
 
-        async def describe(address: Address) -> QuorumResponse | str:
+        async def describe(address: Address) -> QuorumResponse | NoResponseError:
             try:
                 async with nullcontext() if address in self._named else network_timeout(CONTROLLER_TIMEOUT_S):
                     return await self._controller_client.on_broker(
                         ApiKey.DESCRIBE_QUORUM, address, describe_quorum
                     )
             except (AdapterError, TimeoutError) as error:
-                return f"controller {address}: {str(error) or 'no response'}"
+                failure = NoResponseError(f"controller {address}: {str(error) or 'no response'}")
+                return failure.with_cause(error.cause if isinstance(error, AdapterError) else None)
 
         addresses = dict.fromkeys((*self._entry_points(brokers), *_static_voters(brokers).values()))
         results = await asyncio.gather(*map(describe, addresses))
         if responses := [result for result in results if isinstance(result, QuorumResponse)]:
             return max(responses, key=lambda response: response.quorum.leader_epoch)
-        raise NoResponseError(str(results[0]) if results else "no controller's address is known")
+        failures = (result for result in results if isinstance(result, NoResponseError))
+        raise next(failures, NoResponseError("no controller's address is known"))
 
     def _entry_points(self, brokers: Sequence[Node]) -> list[Address]:
         """Return the controller addresses that come without a node ID."""

@@ -13,6 +13,7 @@ from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     ConnectStep,
+    FailureDetail,
     FailureKind,
     NoResponseError,
     ZooKeeperConnectError,
@@ -119,7 +120,8 @@ async def _read_cluster(session: ZkSession, ensemble: Ensemble, protocol: str) -
     ids = await session.children(BROKER_IDS)
     if ids is None:
         reason = f"no Kafka cluster found ({BROKER_IDS} does not exist); check the chroot"
-        raise ZooKeeperConnectError(str(ensemble), ConnectStep.PROTOCOL, reason, FailureKind.OTHER)
+        error = ZooKeeperConnectError(str(ensemble), ConnectStep.PROTOCOL, reason, FailureKind.OTHER)
+        raise error.with_cause(FailureDetail.CHROOT)
     node = await session.get(CLUSTER_ID)
     controller = await session.get(CONTROLLER)
     broker_ids = sorted(int(broker) for broker in ids if broker.isdecimal())

@@ -328,7 +328,7 @@ class ZooKeeperSource:
             if isinstance(error, NoResponseError):
                 await asyncio.sleep(CHECK_INTERVAL_S)
             elif isinstance(error, AdapterError) and self._report is not None:
-                self._report.set_fault("answers", str(error))
+                self._report.set_fault("answers", str(error), kind=error.kind)
                 await asyncio.sleep(RETRY_INTERVAL_S)
             elif error is not None:
                 raise error

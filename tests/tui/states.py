@@ -19,6 +19,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.connectors.model import (
     CONNECT_NOT_CONFIGURED,
     Connector,
@@ -281,6 +282,7 @@ def zookeeper_lost() -> State:
             "ZooKeeper does not answer; its data is stale (10.0.0.21:2181: connect: connection refused)",
             NOW - 33,
             blocks=True,
+            kind=FailureKind.REFUSED,
         ),
     )
     sources = ("poll", "zookeeper")

@@ -13,7 +13,14 @@ from textual.binding import Binding, BindingType
 from ktui.adapters.authentication.key_stores import StorePasswordError
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConfigError, ConnectError, ConnectStep
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConfigError,
+    ConnectError,
+    ConnectStep,
+    FailureDetail,
+    FailureKind,
+)
 from ktui.adapters.live.advice import connection_advice, with_advice
 from ktui.adapters.live.detected_security import DetectedSecurity, detect_security
 from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, diagnose_cluster
@@ -51,14 +58,14 @@ DETECTION_TIMEOUT_S: Final = 5.0
 _SERVER_CONFIG_WARNING: Final = (
     "These look like a broker's own settings. To use them read-only, run ktui --server-config FILE."
 )
-_TLS_FAILURE_FIELDS: Final = (
-    ("has expired", None),
-    ("not yet valid", None),
-    ("is not valid for", None),
-    ("certificate was rejected", CA_CERTIFICATE),
-    ("client certificate", CERTIFICATE),
-)
-"""Fragments of TLS failure reasons, each with the field that fixes the failure. The first match wins."""
+_FIELDS_BY_CAUSE: Final = {
+    FailureKind.SERVER_CERTIFICATE: CA_CERTIFICATE,
+    FailureDetail.REVOKED_SERVER_CERTIFICATE: CA_CERTIFICATE,
+    FailureKind.CLIENT_CERTIFICATE: CERTIFICATE,
+    FailureDetail.REJECTED_CLIENT_CERTIFICATE: CERTIFICATE,
+    FailureDetail.FUTURE_CLIENT_CERTIFICATE: CERTIFICATE,
+}
+"""The field that may fix each cause of a TLS failure."""
 
 
 _FIELD_SETTINGS: Final = {
@@ -244,7 +251,9 @@ def _request_tls_file(failure: ConnectError, values: Mapping[str, str]) -> FormO
     """Return an outcome that asks for a CA or client certificate, or None if no empty field would fix the failure."""
     if failure.step is not ConnectStep.TLS:
         return None
-    field = next((field for fragment, field in _TLS_FAILURE_FIELDS if fragment in failure.reason), None)
+    field = (
+        CERTIFICATE if failure.kind is FailureKind.CLIENT_CERTIFICATE else _FIELDS_BY_CAUSE.get(failure.cause)
+    )
     if field is None or values.get(field.key, "").strip():
         return None
     if field is CA_CERTIFICATE:
@@ -273,5 +282,5 @@ async def _check_connection(target: ConnectionConfig) -> FormOutcome | None:
     progress = f"{done}, then " if done else ""
     message = f"{failed.address}: {progress}{failed.failed} failed: {reason}"
     return FormOutcome(
-        False, f"{safe(message)}; {connection_advice(failed.failed, reason, kind=failed.kind)}."
+        False, f"{safe(message)}; {connection_advice(failed.failed, failed.kind, failed.cause)}."
     )

@@ -149,7 +149,7 @@ class TrialWatch:
             if is_return(parse_dead_letter(record)):
                 return True
         if log.faults.keys() & positions.keys():
-            raise NoResponseError(" ".join(log.error_messages()))
+            raise log.unread_error()
         positions.update({partition: span.stop for partition, span in spans.items()})
         return False
 
@@ -230,8 +230,8 @@ class DeadLetterSender:
                     await self._enqueue(prepared)
         await self._flush()
         self._report_unsent()
-        if self._tally.sent < self.due and (faults := log.error_messages()):
-            raise NoResponseError(" ".join(faults))
+        if self._tally.sent < self.due and log.error_messages():
+            raise log.unread_error()
 
     async def _start_producer(self) -> None:
         """Start the producer, adding advice to the error if no transaction coordinator is available."""

@@ -16,7 +16,6 @@ from ktui.adapters.changes.target_configs import known_configs, read_target_conf
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.dlq.dead_letter import times_sent_back
 from ktui.adapters.dlq.topic_log import TopicLog
 from ktui.adapters.records.partitioning.learner import (
@@ -174,7 +173,7 @@ async def _sample_newest_records(admin: BrokerAdmin, topic: TopicDescription) ->
     log = TopicLog(admin, topic)
     newest = await log.newest(_SAMPLE_SIZE)
     if log.faults and not newest:
-        raise NoResponseError(" ".join(log.error_messages()))
+        raise log.unread_error()
     return newest
 
 

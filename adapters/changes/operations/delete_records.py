@@ -48,6 +48,7 @@ from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartit
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
+    FailureCause,
     NoResponseError,
     NothingToDoError,
     RequestError,
@@ -246,6 +247,7 @@ class _NoResponse:
 
     why: str
     was_sent: bool = False
+    cause: FailureCause | None = None
 
 
 _PartitionResults = dict[int, DeletedRecords | _NoResponse]
@@ -257,7 +259,7 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
     responses = {index: result for index, result in results.items() if isinstance(result, DeletedRecords)}
     rejected = {index: result.status for index, result in responses.items() if result.status.code}
     unsent = {
-        index: result.why
+        index: result
         for index, result in results.items()
         if isinstance(result, _NoResponse) and not result.was_sent
     }
@@ -270,15 +272,15 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
         return ChangeEvidence(
             lost, False, unknown=f"It is unknown whether records were deleted in {named}.{rest}"
         )
-    failures = {index: f"{result.reason}" for index, result in rejected.items()} | unsent
+    failures = {index: f"{result.reason}" for index, result in rejected.items()}
+    failures |= {index: result.why for index, result in unsent.items()}
     if failures:
         index, reason = next(iter(failures.items()))
         if not done and rejected:
             raise _request_error(change, next(iter(rejected.values())))
         if not done:
-            raise with_outcome(
-                NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {reason}.")
-            )
+            error = NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {reason}.")
+            raise with_outcome(error.with_cause(unsent[index].cause))
         return ChangeEvidence(
             lost, True, done=f"{summary}. Partition {index} failed: {reason}.", is_complete=False
         )
@@ -428,7 +430,7 @@ def _normalize_result(
     if isinstance(result, RequestError):
         return DeletedRecords(ChangeResult(result.code, str(result)), None)
     if isinstance(result, AdapterError):
-        return _NoResponse(f"cannot reach broker {leader} ({result})")
+        return _NoResponse(f"cannot reach broker {leader} ({result})", cause=result.cause)
     if isinstance(result, DeletedRecords) and result.status.code == ErrorCode.REQUEST_TIMED_OUT:
         # The leader has deleted the records, and is waiting for the other replicas.
         return _NoResponse(f"The request timed out on broker {leader}.", was_sent=True)

@@ -53,7 +53,6 @@ from ktui.adapters.client.requests.produce import may_write_to
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
-    NoResponseError,
     NothingToDoError,
     NotSupportedError,
     RequestError,
@@ -224,7 +223,7 @@ class SendBackOperation(Operation[SendBack]):
         choice, harms = await _select_without_superseded(context, change, log)
         faults = log.error_messages()
         if not choice.record_ids and not choice.superseded:
-            raise _nothing_to_send_error(change, choice, faults)
+            raise log.unread_error() if faults else _nothing_to_send_error(change, choice)
         choice.in_transactions = not change.without_transactions and await _may_use_transactions(
             admin, change
         )
@@ -414,12 +413,8 @@ def _missing_cause_warnings(change: SendBack, choice: SendBackSelection) -> list
     )
 
 
-def _nothing_to_send_error(
-    change: SendBack, choice: SendBackSelection, faults: tuple[str, ...]
-) -> AdapterError:
+def _nothing_to_send_error(change: SendBack, choice: SendBackSelection) -> AdapterError:
     """Return the error that explains why no dead letter can be sent."""
-    if faults:
-        return NoResponseError(" ".join(faults))
     reasons = [*plan_text.unsendable_warnings(choice), *_missing_cause_warnings(change, choice)]
     if change.only is not None and not choice.met:
         reasons = ["{} has no matching dead letter at {}:{}.".format(change.topic, *change.only)]

@@ -109,7 +109,7 @@ class VoterOperation[V: VoterChange](Operation[V]):
         except NoResponseError as error:
             # A broker holds DescribeQuorum while there is no leader to forward it to.
             reason = f"{error}. The quorum may have no leader, which a change of voters needs. Run `{STATUS}`"
-            raise NoResponseError(self._failure(change, reason)) from error
+            raise NoResponseError(self._failure(change, reason)).with_cause(error.cause) from error
         if not is_dynamic(response.quorum):
             raise self._error(change, ErrorCode.UNSUPPORTED_VERSION, STATIC_QUORUM)
         return await confirm_live_voters(context.admin, response)

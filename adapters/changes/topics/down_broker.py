@@ -29,13 +29,16 @@ async def alter_on_controllers(
             "Add --bootstrap-controller with the addresses of all controllers."
         )
     failures = []
+    cause = None
     for address in controllers:
         try:
             result = await admin.controller_client.on_broker(ApiKey.INCREMENTAL_ALTER_CONFIGS, address, send)
         except ConnectError as error:
             failures.append(str(error).rstrip("."))
+            cause = cause or error.cause
             continue
         if result.code != ErrorCode.NOT_CONTROLLER:
             return result
         failures.append(f"{address} is not the active controller")
-    raise NoResponseError(f"{'; '.join(failures)}. List all controllers in --bootstrap-controller.")
+    message = f"{'; '.join(failures)}. List all controllers in --bootstrap-controller."
+    raise NoResponseError(message).with_cause(cause)

@@ -187,7 +187,13 @@ def _combine_errors(
     failures = [
         error
         if isinstance(error, ConnectError)
-        else ConnectError(str(candidate.address), ConnectStep.PROTOCOL, "timed out", FailureKind.TIMEOUT)
+        else ConnectError(
+            str(candidate.address),
+            ConnectStep.PROTOCOL,
+            "timed out",
+            FailureKind.TIMEOUT,
+            is_step_known=False,
+        )
         for candidate, error in zip(candidates, errors, strict=True)
     ]
     # The error takes its kind from the first failure, so the brokers' random order must not show in it.

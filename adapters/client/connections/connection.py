@@ -63,6 +63,7 @@ from ktui.adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    Explanation,
     FailureKind,
     ProtocolError,
 )
@@ -393,9 +394,9 @@ class ConnectionOpener:
         cause = unwrap_error(error)
         if step is ConnectStep.SASL and not isinstance(cause, ssl.SSLError):
             offered = transport.offered_mechanisms if transport is not None else ()
-            reason = describe_sasl_error(cause, self.security, offered)
-            if reason is not None:
-                return self._sasl_error(address, cause, reason)
+            explanation = describe_sasl_error(cause, self.security, offered)
+            if explanation is not None:
+                return self._sasl_error(address, cause, explanation)
         kind = classify_connect_error(cause, step, self.security)
         is_certificate = kind.is_authentication
         if is_certificate or step in (ConnectStep.TLS, ConnectStep.PROTOCOL):
@@ -406,25 +407,28 @@ class ConnectionOpener:
         if is_proven and isinstance(cause, _CLOSED_ERRORS) and not is_certificate:
             reason = "the connection was closed" if step is ConnectStep.SASL else CLOSED_WITH_PROVEN_SETTINGS
             return ConnectError(str(address), step, reason, kind)
-        step, reason = describe_connect_error(cause, step, self.security)
+        step, explanation = describe_connect_error(cause, step, self.security)
+        reason = explanation.reason
         destination = apply_address_overrides(address, self.security.places)
         if kind is FailureKind.REFUSED and destination != address:
             reason += f" (mapped to {destination})"
-        return ConnectError(str(address), step, reason, kind)
+        return ConnectError(str(address), step, reason, kind).with_cause(explanation.cause)
 
     def _has_working_peer(self, address: Address) -> bool:
         """Return whether this is a broker's address, and another broker has accepted the same settings."""
         return address in self._brokers and not self._brokers.isdisjoint(self.responded)
 
-    def _sasl_error(self, address: Address, cause: BaseException, reason: str) -> ConnectError:
+    def _sasl_error(self, address: Address, cause: BaseException, explanation: Explanation) -> ConnectError:
         """Return the error for a failed SASL exchange. It is an AuthenticationError if credentials were rejected."""
+        reason = explanation.reason
         is_rejected = getattr(cause, "errno", None) == SASL_AUTHENTICATION_FAILED
         if is_rejected and self.tokens is not None:
             reason = self.tokens.describe_rejection(reason)
         error_class = (
             AuthenticationError if is_rejected or isinstance(cause, TokenRejectedError) else ConnectError
         )
-        return error_class(str(address), ConnectStep.SASL, reason, classify_sasl_error(cause, self.security))
+        kind = classify_sasl_error(cause, self.security)
+        return error_class(str(address), ConnectStep.SASL, reason, kind).with_cause(explanation.cause)
 
 
 def _is_supported(request: RawRequest, versions: Mapping[int, VersionRange]) -> bool:
@@ -508,7 +512,8 @@ class Connection:
                 raise ProtocolError(f"{self.address}: {cause}") from None
             if not isinstance(cause, OSError | EOFError):
                 raise ProtocolError(f"{self.address}: malformed response") from None
-            lost = ConnectionLostError(f"{self.address}: {self._transport.closing_reason(cause)}")
+            explanation = self._transport.closing_reason(cause)
+            lost = ConnectionLostError(f"{self.address}: {explanation.reason}").with_cause(explanation.cause)
             lost.kind = self._transport.closing_kind(cause)
             raise lost from None
         self.round_trip_s = max(self._transport.came_at - sent_at, 0.0)

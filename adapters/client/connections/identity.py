@@ -129,7 +129,7 @@ class ClusterIdentity:
             raise ConnectError(address, ConnectStep.PROTOCOL, reason, FailureKind.TIMEOUT) from None
         except AdapterError as error:
             # Never ConnectionLostError: callers take that to mean that their own request was sent.
-            raise first_request_error(address, str(error), error.kind) from None
+            raise first_request_error(address, error) from None
 
 
 class _DirectLink:

@@ -352,7 +352,8 @@ class LaneConnection:
         except BaseException as error:
             self.retire(connection)
             if self._lane.carries_changes and isinstance(error, ConnectionLostError | ProtocolError):
-                raise NoResponseError(str(error)) from None  # the change itself was not sent
+                # The change itself was not sent.
+                raise NoResponseError(str(error)).with_cause(error.cause) from None
             raise
 
     async def _send_and_receive(

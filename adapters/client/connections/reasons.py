@@ -18,7 +18,15 @@ from ktui.adapters.authentication.security import (
     PasswordLogin,
     Security,
 )
-from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectError,
+    ConnectStep,
+    Explanation,
+    FailureCause,
+    FailureDetail,
+    FailureKind,
+)
 from ktui.adapters.common.open_files import TOO_MANY_OPEN_FILES, is_out_of_files
 from ktui.adapters.common.password_hints import describe_stray_whitespace
 from ktui.adapters.tunnels.tunnel import TunnelError
@@ -36,11 +44,20 @@ _CLIENT_CERTIFICATE_ALERTS = (
 """The suffixes of the TLS alerts that report a missing or unacceptable client certificate."""
 _REVOCATION_LIST_ERRORS = (3, 8, 11, 12)
 """OpenSSL's codes for a revocation list that is missing, wrongly signed, not yet valid or expired."""
+_VERIFICATION_DETAILS = {
+    9: FailureDetail.FUTURE_SERVER_CERTIFICATE,
+    10: FailureDetail.EXPIRED_SERVER_CERTIFICATE,
+    23: FailureDetail.REVOKED_SERVER_CERTIFICATE,
+    62: FailureDetail.SERVER_CERTIFICATE_NAME,
+    64: FailureDetail.SERVER_CERTIFICATE_NAME,  # an IP address
+}
+"""The causes by OpenSSL's verification code. Any other code suggests an unknown CA."""
 _TLS_RECORDS = (b"\x15\x03", b"\x16\x03")
 _EXCERPT_BYTES = 24
 _NO_BACKEND = "a proxy has no live broker behind it"
-_CLOSED_IN_HANDSHAKE = (
-    f"the connection was closed during the handshake; perhaps {_NO_BACKEND}, or the port does not use TLS"
+_CLOSED_IN_HANDSHAKE = Explanation(
+    f"the connection was closed during the handshake; perhaps {_NO_BACKEND}, or the port does not use TLS",
+    FailureKind.NOT_TLS,
 )
 CLOSED_WITH_PROVEN_SETTINGS = f"the connection was closed; perhaps {_NO_BACKEND}"
 SASL_AUTHENTICATION_FAILED = 58
@@ -77,36 +94,37 @@ def describe_peer_protocol(head: bytes) -> str:
 
 def describe_connect_error(
     error: BaseException, step: ConnectStep, security: Security
-) -> tuple[ConnectStep, str]:
+) -> tuple[ConnectStep, Explanation]:
     """Return the step at which a connection failed, and the reason.
 
     The step may differ from `step`, because TLS problems can surface after the handshake.
     """
     if isinstance(error, TunnelError):
-        return ConnectStep.CONNECT, str(error)
+        return ConnectStep.CONNECT, Explanation(str(error), error.cause)
     if isinstance(error, ssl.SSLError):
         return ConnectStep.TLS, _describe_tls_error(error, security)
     if is_out_of_files(error):
-        return ConnectStep.CONNECT, TOO_MANY_OPEN_FILES
+        return ConnectStep.CONNECT, Explanation(TOO_MANY_OPEN_FILES, FailureKind.OPEN_FILES)
     if step is ConnectStep.NAME:
-        return step, _describe_dns_error(error)
+        return step, Explanation(_describe_dns_error(error))
     if isinstance(error, UnexpectedBytesError):
         if error.head.startswith(_TLS_RECORDS):
-            return ConnectStep.TLS, f"the port uses TLS, but security.protocol is {security.protocol}"
-        return ConnectStep.PROTOCOL, str(error)
+            reason = f"the port uses TLS, but security.protocol is {security.protocol}"
+            return ConnectStep.TLS, Explanation(reason, FailureKind.TLS_REQUIRED)
+        return ConnectStep.PROTOCOL, Explanation(str(error))
     if step is ConnectStep.TLS and isinstance(error, OSError | EOFError):
         return step, _CLOSED_IN_HANDSHAKE
     if isinstance(error, AdapterError):
-        return step, str(error)
+        return step, Explanation(str(error), error.cause)
     if isinstance(error, ConnectionRefusedError):
-        return step, "connection refused"
+        return step, Explanation("connection refused")
     if isinstance(error, EOFError | ConnectionResetError | BrokenPipeError):
         if step is ConnectStep.PROTOCOL and security.protocol.has_tls:
             return ConnectStep.TLS, _describe_close_after_handshake(security)
-        return step, _describe_early_close(step, security)
+        return step, Explanation(_describe_early_close(step, security))
     if isinstance(error, OSError) and error.strerror:
-        return step, _lowercase_first(error.strerror)
-    return step, _lowercase_first(str(error)) or type(error).__name__
+        return step, Explanation(_lowercase_first(error.strerror))
+    return step, Explanation(_lowercase_first(str(error)) or type(error).__name__)
 
 
 def classify_connect_error(error: BaseException, step: ConnectStep, security: Security) -> FailureKind:
@@ -162,7 +180,9 @@ def _is_alert(error: ssl.SSLError, *suffixes: str) -> bool:
     return "_ALERT_" in name and name.endswith(suffixes)
 
 
-def describe_sasl_error(error: BaseException, security: Security, offered: Sequence[str]) -> str | None:
+def describe_sasl_error(
+    error: BaseException, security: Security, offered: Sequence[str]
+) -> Explanation | None:
     """Return why authentication failed, based on the node's error code or its enabled mechanisms.
 
     Return None for a network error, which `describe_connect_error` describes.
@@ -174,18 +194,22 @@ def describe_sasl_error(error: BaseException, security: Security, offered: Seque
     match getattr(error, "errno", None):
         case 33:
             listed = ", ".join(printable(name) for name in offered) or "none"
-            return f"{mechanism} is not enabled on this listener (enabled: {listed})"
+            reason = f"{mechanism} is not enabled on this listener (enabled: {listed})"
+            return Explanation(reason, FailureDetail.SASL_MECHANISM)
         case 34:
-            return f"this listener does not use SASL, but security.protocol is {security.protocol}"
+            reason = f"this listener does not use SASL, but security.protocol is {security.protocol}"
+            return Explanation(reason, FailureDetail.NOT_SASL)
         case code if code == SASL_AUTHENTICATION_FAILED:
             message = error.args[0] if error.args else None
             reason = printable(message) if isinstance(message, str) and message else "authentication failed"
-            return reason + (_password_hint(credentials) if isinstance(credentials, PasswordLogin) else "")
+            hint = _password_hint(credentials) if isinstance(credentials, PasswordLogin) else ""
+            return Explanation(reason + hint)
     if isinstance(error, TokenError):
-        return str(error)
+        return Explanation(str(error))
     if type(error).__name__ == "IncompatibleBrokerVersion":
-        return f"this node does not use SASL, but security.protocol is {security.protocol}"
-    return "malformed authentication response"
+        reason = f"this node does not use SASL, but security.protocol is {security.protocol}"
+        return Explanation(reason, FailureDetail.NOT_SASL)
+    return Explanation("malformed authentication response")
 
 
 def _password_hint(credentials: PasswordLogin) -> str:
@@ -197,14 +221,14 @@ def _password_hint(credentials: PasswordLogin) -> str:
     return "" if (credentials.username + credentials.password.reveal()).isascii() else _ENCODING_HINT
 
 
-def describe_disconnect(error: BaseException, security: Security, *, is_first: bool) -> str:
+def describe_disconnect(error: BaseException, security: Security, *, is_first: bool) -> Explanation:
     """Return why an established connection ended. `is_first` means that it ended before the first response."""
     if not isinstance(error, EOFError | ConnectionResetError):
         return describe_connect_error(error, ConnectStep.CONNECT, security)[1]
     reason = "the connection was closed before the response arrived"
     if not may_require_sasl(error, security, is_first=is_first):
-        return reason
-    return (
+        return Explanation(reason)
+    return Explanation(
         f"{ConnectStep.SASL}: {reason}; the listener may require authentication (security.protocol is "
         f"{security.protocol})"
     )
@@ -215,12 +239,12 @@ def may_require_sasl(error: BaseException, security: Security, *, is_first: bool
     return is_first and not security.protocol.has_sasl and isinstance(error, EOFError | ConnectionResetError)
 
 
-def first_request_error(address: str, message: str, kind: FailureKind) -> ConnectError:
-    """Return the failure of a connection's first request as a failure to connect. `kind` is that of the failure."""
-    reason = message.removeprefix(f"{address}: ")
+def first_request_error(address: str, error: AdapterError) -> ConnectError:
+    """Return the failure of a connection's first request as a failure to connect."""
+    reason = str(error).removeprefix(f"{address}: ")
     sasl = f"{ConnectStep.SASL}: "
-    step = ConnectStep.SASL if kind is FailureKind.SASL_REQUIRED else ConnectStep.PROTOCOL
-    return ConnectError(address, step, reason.removeprefix(sasl), kind)
+    step = ConnectStep.SASL if error.kind is FailureKind.SASL_REQUIRED else ConnectStep.PROTOCOL
+    return ConnectError(address, step, reason.removeprefix(sasl), error.kind).with_cause(error.cause)
 
 
 def printable(text: str) -> str:
@@ -237,52 +261,71 @@ def _describe_dns_error(error: BaseException) -> str:
     return f"does not resolve ({_lowercase_first(str(error))})"
 
 
-def _describe_tls_error(error: ssl.SSLError, security: Security) -> str:
-    """Return the reason text for a TLS error, naming the likely misconfiguration."""
+def _describe_tls_error(error: ssl.SSLError, security: Security) -> Explanation:
+    """Explain a TLS error, naming the likely misconfiguration."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        detail = _lowercase_first(error.verify_message or str(error)).rstrip(".")
-        if getattr(error, "verify_code", None) in _REVOCATION_LIST_ERRORS:
-            return f"cannot check the server's certificate with ssl.crl.location: {error.verify_message}"
-        return f"the server's certificate was rejected: {detail}"
-    reason = error.reason or ""
-    if reason in _NOT_TLS:
-        return f"the port does not use TLS, but security.protocol is {security.protocol}"
+        return _describe_verification_error(error)
+    name = error.reason or ""
+    if name in _NOT_TLS:
+        reason = f"the port does not use TLS, but security.protocol is {security.protocol}"
+        return Explanation(reason, FailureKind.NOT_TLS)
+    no_match = "the server accepts no TLS version or cipher suite that is enabled"
     if _is_alert(error, "_PROTOCOL_VERSION"):
-        return "the server accepts no TLS version or cipher suite that is enabled"
+        return Explanation(no_match, FailureDetail.TLS_RESTRICTIONS)
     restrictions = security.tls.restrictions
     if _is_alert(error, "_HANDSHAKE_FAILURE") and restrictions is not None and restrictions.ciphers:
-        return (
-            "the server accepts no TLS version or cipher suite that is enabled, or needs a client certificate"
-        )
+        return Explanation(f"{no_match}, or needs a client certificate", FailureDetail.TLS_RESTRICTIONS)
+    alert = name.replace("_", " ").lower()
     if _is_client_certificate_alert(error):
         if security.tls.identity is None:
-            return "the server appears to require a client certificate (ssl.keystore.location)"
-        if (when := _certificate_validity_problem(security)) is not None:
-            return f"the server rejected the client certificate, which {when}"
-        alert = reason.replace("_", " ").lower()
-        return f"the server appears to have rejected the client certificate: {alert}{_key_choice(security)}"
-    if isinstance(error, ssl.SSLEOFError) or not reason:
+            reason = "the server appears to require a client certificate (ssl.keystore.location)"
+        elif (when := _certificate_validity_problem(security)) is not None:
+            reason = f"the server rejected the client certificate, which {when}"
+        else:
+            reason = (
+                f"the server appears to have rejected the client certificate: {alert}{_key_choice(security)}"
+            )
+        return Explanation(reason, _client_certificate_cause(security))
+    if isinstance(error, ssl.SSLEOFError) or not name:
         return _CLOSED_IN_HANDSHAKE
-    return f"the handshake failed: {reason.replace('_', ' ').lower()}"
+    return Explanation(f"the handshake failed: {alert}")
 
 
-def _describe_close_after_handshake(security: Security) -> str:
-    """Return the reason text for a connection that was closed right after the TLS handshake.
+def _describe_verification_error(error: ssl.SSLCertVerificationError) -> Explanation:
+    """Explain why the server's certificate was not accepted."""
+    code = getattr(error, "verify_code", 0)
+    if code in _REVOCATION_LIST_ERRORS:
+        reason = f"cannot check the server's certificate with ssl.crl.location: {error.verify_message}"
+        return Explanation(reason, FailureDetail.REVOCATION_LIST)
+    detail = _lowercase_first(error.verify_message or str(error)).rstrip(".")
+    cause = _VERIFICATION_DETAILS.get(code, FailureKind.SERVER_CERTIFICATE)
+    return Explanation(f"the server's certificate was rejected: {detail}", cause)
+
+
+def _describe_close_after_handshake(security: Security) -> Explanation:
+    """Explain a connection that was closed right after the TLS handshake.
 
     With TLS 1.3, the server checks the client certificate only after the client considers the handshake
     complete.
     """
+    closed = "the connection was closed after the handshake"
     if security.tls.identity is None:
-        return (
-            "the connection was closed after the handshake; the server may require a client certificate "
-            "(ssl.keystore.location)"
-        )
-    if (when := _certificate_validity_problem(security)) is not None:
-        return f"the connection was closed after the handshake: the client certificate {when}"
-    return (
-        "the connection was closed after the handshake; the server may have rejected the client certificate"
-        + _key_choice(security)
-    )
+        reason = f"{closed}; the server may require a client certificate (ssl.keystore.location)"
+    elif (when := _certificate_validity_problem(security)) is not None:
+        reason = f"{closed}: the client certificate {when}"
+    else:
+        reason = f"{closed}; the server may have rejected the client certificate{_key_choice(security)}"
+    return Explanation(reason, _client_certificate_cause(security))
+
+
+def _client_certificate_cause(security: Security) -> FailureCause:
+    """Return whether the client certificate that a server objects to is missing, not valid yet, or just rejected."""
+    if security.tls.identity is None:
+        return FailureKind.CLIENT_CERTIFICATE
+    validity = client_certificate_validity(security.tls)
+    if validity is not None and validity.is_early(time.time()):
+        return FailureDetail.FUTURE_CLIENT_CERTIFICATE
+    return FailureDetail.REJECTED_CLIENT_CERTIFICATE
 
 
 def _key_choice(security: Security) -> str:

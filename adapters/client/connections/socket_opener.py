@@ -91,7 +91,7 @@ async def _open_through_tunnel(
         opening.add_done_callback(_close_late_socket)
         raise
     if isinstance(outcome, TunnelError):
-        raise TunnelConnectError(str(address), str(outcome), outcome.kind)
+        raise TunnelConnectError(str(address), str(outcome), outcome.kind).with_cause(outcome.cause)
     if isinstance(outcome, Exception):
         raise outcome
     progress.connect_s = min(time.monotonic() - started_at, _MAX_TUNNEL_DISTANCE_S)

@@ -35,7 +35,7 @@ from ktui.adapters.client.connections.reasons import (
 from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
 from ktui.adapters.client.connections.socket_opener import SocketOpener
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectStep, FailureKind, ProtocolError
+from ktui.adapters.common.errors import ConnectStep, Explanation, FailureKind, ProtocolError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.tunnels.tunnel import TunnelError
 
@@ -223,7 +223,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self.kerberos = KerberosAuthenticator(credentials, self._host)
         return self.kerberos
 
-    def closing_reason(self, cause: BaseException) -> str:
+    def closing_reason(self, cause: BaseException) -> Explanation:
         """Return why an established connection ended, with the likely cause if it ended right at the start."""
         return describe_disconnect(
             self._closing_cause(cause), self._connector.security, is_first=self._is_unproven

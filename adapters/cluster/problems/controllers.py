@@ -25,7 +25,6 @@ from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_v
 from ktui.adapters.cluster.problems.quorum_replicas import controllers_to_add, replacement_of
 from ktui.adapters.cluster.problems.stalls import count_stalled
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.common.text_only_failures import reports_refusal
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
@@ -92,8 +91,8 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         )
     else:
         impact = ProblemImpact(stalled=count_stalled(snapshot))
-        # Only a refused connection shows that ZooKeeper is stopped. Older recordings have just the text.
-        is_stopped = reports_refusal(reason) if fault.kind is None else fault.kind is FailureKind.REFUSED
+        # Only a refused connection shows that ZooKeeper is stopped.
+        is_stopped = fault.kind is FailureKind.REFUSED
         yield Problem(
             kind=kind,
             subject=subject,

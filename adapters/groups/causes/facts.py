@@ -262,6 +262,8 @@ class GroupFacts:
     """Whether a broker just failed to respond and may only be busy, or the coordinator has just changed."""
     unknown: Mapping[str, str] = field(default_factory=dict)
     """The data that could not be read, with the reason for each item."""
+    unsupported: frozenset[str] = frozenset()
+    """The items of `unknown` that the server does not offer."""
     is_partial: bool = False
     """Whether the group has, or may have, offsets on topics that this principal may not describe."""
     is_share_group: bool = False

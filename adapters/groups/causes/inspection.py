@@ -128,6 +128,7 @@ class GroupInspection:
             broker_issues=tuple(state.issues),
             is_awaited=state.is_awaited,
             unknown={**self._unknown, **unknown},
+            unsupported=frozenset(self._inspector.unsupported.intersection(unknown)),
             is_partial=report.is_partial,
             is_share_group=group.type is GroupType.SHARE,
             missing_sources=_missing_sources(state.snapshot, description),

@@ -22,7 +22,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.common.errors import AdapterError, FailureKind, RequestError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.causes.facts import OpenTransaction, PartitionFacts
 from ktui.adapters.groups.causes.unread_records import NextRecordResult, read_next, read_next_since
@@ -81,6 +81,8 @@ class PartitionInspector:
         """The topics whose retention was last requested."""
         self._retention_errors: dict[str, str] = {}
         """The reasons why the retention of some topics is unknown."""
+        self.unsupported: set[str] = set()
+        """The unknown items that the server does not offer."""
         self._sizes: dict[TopicPartition, tuple[float, int | None]] = {}
         self._started_at: float | None = None
         self._never_committed: set[str] = set()
@@ -112,6 +114,14 @@ class PartitionInspector:
         by_key = {part.key: part for part in found}
         return [by_key.get(part.key, part) for part in parts], unknown
 
+    def _note_failure(self, unknown: dict[str, str], item: str, error: AdapterError) -> None:
+        """Record why an item is unknown."""
+        unknown[item] = str(error)
+        if error.kind is FailureKind.UNSUPPORTED:
+            self.unsupported.add(item)
+        else:
+            self.unsupported.discard(item)
+
     def _prune_caches(self, keys: set[TopicPartition]) -> None:
         """Drop the cached data of all partitions except `keys`, since topics come and go during monitoring."""
         caches: tuple[dict[TopicPartition, Any], ...] = (
@@ -140,7 +150,7 @@ class PartitionInspector:
         try:
             found = await self._next_record(topic, part)
         except AdapterError as error:
-            unknown[f"records of {part.topic}"] = str(error)
+            self._note_failure(unknown, f"records of {part.topic}", error)
             return part
         part = replace(part, unread=found.record, busy_key=found.busy_key, retention_s=retention_s)
         if found.unknown is not None:
@@ -162,7 +172,7 @@ class PartitionInspector:
                 transaction = transaction._replace(since=min(transaction.since or first_seen, first_seen))
             return replace(part, transaction=transaction, held_s=held_s)
         except AdapterError as error:
-            unknown[f"open transaction on {part.topic}-{part.index}"] = str(error)
+            self._note_failure(unknown, f"open transaction on {part.topic}-{part.index}", error)
             return part
 
     async def _with_assumed_start(
@@ -188,7 +198,7 @@ class PartitionInspector:
                     await read_next_since(self._reader(topic, read_committed=True), part.index, since),
                 )
             except AdapterError as error:
-                unknown[f"records of {part.topic}"] = str(error)
+                self._note_failure(unknown, f"records of {part.topic}", error)
                 return without_record
         record = known[1].record
         if record is None:
@@ -254,7 +264,7 @@ class PartitionInspector:
             try:
                 response = await fetch_retention_limits(link, sorted(topics))
             except AdapterError as error:
-                self._retention_errors["retention"] = str(error)
+                self._note_failure(self._retention_errors, "retention", error)
             else:
                 self._retention = {
                     topic: found for topic, found in response.items() if isinstance(found, RetentionLimits)
@@ -279,7 +289,7 @@ class PartitionInspector:
             try:
                 size = await fetch_replica_size(link, *part.key)
             except AdapterError as error:
-                unknown[f"size of {part.topic}-{part.index}"] = str(error)
+                self._note_failure(unknown, f"size of {part.topic}-{part.index}", error)
             self._sizes[part.key] = time.monotonic(), size
         return part if size is None else replace(part, fullness=size / max_bytes)
 

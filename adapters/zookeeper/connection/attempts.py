@@ -15,7 +15,13 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind, ZooKeeperConnectError
+from ktui.adapters.common.errors import (
+    ConnectError,
+    ConnectStep,
+    Explanation,
+    FailureKind,
+    ZooKeeperConnectError,
+)
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.open_files import is_out_of_files
 from ktui.adapters.tunnels.sockets import enable_nodelay
@@ -55,16 +61,19 @@ class ConnectAttempts:
         suffix = (
             f" (and {counted(other_count, 'more address', 'more addresses')} failed)" if other_count else ""
         )
-        return ZooKeeperConnectError(furthest.address, furthest.step, furthest.reason + suffix, furthest.kind)
+        error = ZooKeeperConnectError(
+            furthest.address, furthest.step, furthest.reason + suffix, furthest.kind
+        )
+        return error.with_cause(furthest.cause)
 
     def timeout_error(self) -> ConnectError | None:
         """Return the error to report if the current attempt timed out now, or None if no attempt is in progress."""
         progress = self.progress
         if progress is None:
             return None
-        return ZooKeeperConnectError(
-            str(progress.address), progress.step, describe_dial_timeout(progress.step), FailureKind.OTHER
-        )
+        reason, cause = describe_dial_timeout(progress.step)
+        error = ZooKeeperConnectError(str(progress.address), progress.step, reason, FailureKind.OTHER)
+        return error.with_cause(cause)
 
     def begin(self, address: Address, step: ConnectStep) -> None:
         """Record that a connection step has started for an address."""
@@ -84,9 +93,9 @@ class ConnectAttempts:
             if self.via is not None:
                 error = self.via.explain_error(progress.address, error)
             step = ConnectStep.CONNECT if isinstance(error, TunnelError) else progress.step
-            reason = describe_dial_error(error, step, is_tls=self.tls is not None)
+            reason, cause = describe_dial_error(error, step, is_tls=self.tls is not None)
             failure = ZooKeeperConnectError(str(progress.address), step, reason, _dial_error_kind(error))
-            self._failures = {**self._failures, progress.address: failure}
+            self._failures = {**self._failures, progress.address: failure.with_cause(cause)}
 
     def rejected_without_sasl(self) -> None:
         """Record that the connected server has ended the session, because it was not authenticated."""
@@ -195,36 +204,46 @@ def _dial_error_kind(error: Exception) -> FailureKind:
     return FailureKind.REFUSED if isinstance(error, ConnectionRefusedError) else FailureKind.OTHER
 
 
-def describe_dial_error(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
+def describe_dial_error(error: BaseException, step: ConnectStep, *, is_tls: bool) -> Explanation:
     """Return a short explanation of why a connection attempt failed at `step`."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        return f"the server's certificate was rejected: {error.verify_message or error}"
+        reason = f"the server's certificate was rejected: {error.verify_message or error}"
+        return Explanation(reason, FailureKind.SERVER_CERTIFICATE)
     if step is ConnectStep.NAME:
-        return "does not resolve"
+        return Explanation("does not resolve")
     if isinstance(error, ConnectionRefusedError):
-        return "connection refused"
+        return Explanation("connection refused")
     if isinstance(error, TimeoutError):
         return describe_dial_timeout(step)
     if step is ConnectStep.TLS and "ALERT" in (getattr(error, "reason", None) or ""):
-        return "the server aborted the handshake; the client certificate may be missing or untrusted"
+        reason = "the server aborted the handshake; the client certificate may be missing or untrusted"
+        return Explanation(reason, FailureKind.CLIENT_CERTIFICATE)
     if step is ConnectStep.TLS:
-        return "the handshake failed; perhaps the port does not use TLS"
+        return Explanation("the handshake failed; perhaps the port does not use TLS", FailureKind.NOT_TLS)
     if step is ConnectStep.SASL:
-        return "authentication failed: the username or password is wrong, or SASL is not configured on the server"
+        return Explanation(
+            "authentication failed: the username or password is wrong, or SASL is not configured on the server"
+        )
     if step is ConnectStep.PROTOCOL:
         closed = "the connection was closed without a response: the server is not ZooKeeper, has no quorum"
-        return closed + (", or requires a client certificate" if is_tls else ", or requires TLS")
+        if is_tls:
+            return Explanation(f"{closed}, or requires a client certificate", FailureKind.CLIENT_CERTIFICATE)
+        return Explanation(f"{closed}, or requires TLS", FailureKind.TLS_REQUIRED)
     if isinstance(error, OSError) and error.strerror:
-        return error.strerror[:1].lower() + error.strerror[1:]
-    return str(error) or type(error).__name__
+        return Explanation(error.strerror[:1].lower() + error.strerror[1:])
+    return Explanation(
+        str(error) or type(error).__name__, error.cause if isinstance(error, TunnelError) else None
+    )
 
 
-def describe_dial_timeout(step: ConnectStep) -> str:
+def describe_dial_timeout(step: ConnectStep) -> Explanation:
     """Return a short explanation of a timeout at the given connection step."""
     if step is ConnectStep.NAME:
-        return "the DNS server is not responding"
+        return Explanation("the DNS server is not responding")
     if step is ConnectStep.TLS:
-        return "no response to the handshake; perhaps the port does not use TLS"
+        return Explanation(
+            "no response to the handshake; perhaps the port does not use TLS", FailureKind.NOT_TLS
+        )
     if step is ConnectStep.PROTOCOL:
-        return "connected, but got no response: the server is hung or is not ZooKeeper"
-    return "no response"
+        return Explanation("connected, but got no response: the server is hung or is not ZooKeeper")
+    return Explanation("no response")

@@ -39,6 +39,7 @@ from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectError,
     ConnectStep,
+    FailureDetail,
     FailureKind,
     NoResponseError,
     ZooKeeperConnectError,
@@ -359,7 +360,7 @@ class KazooSession(ZNodeReader):
                     reason += " (write the chroot once, after the last address: HOST:PORT,HOST:PORT/CHROOT)"
                 self._no_chroot = ZooKeeperConnectError(
                     str(self._ensemble), ConnectStep.PROTOCOL, reason, FailureKind.OTHER
-                )
+                ).with_cause(FailureDetail.CHROOT)
                 self._missed_chroot += 1
                 await asyncio.sleep(CHROOT_RETRY_INTERVAL_S)
         self._no_chroot = None

@@ -69,7 +69,7 @@ class SrvrQuery:
                 isinstance(error, TunnelError) and error.kind is FailureKind.REFUSED
             )
             if not self.response:  # ZooKeeper may reset the connection after responding.
-                self.failure = describe_dial_error(error, steps[-1], is_tls=tls is not None)
+                self.failure = describe_dial_error(error, steps[-1], is_tls=tls is not None).reason
 
     def _on_open(self) -> None:
         self.has_socket = True

@@ -24,6 +24,7 @@ from ktui.adapters.cluster.model import (
     LogDirUsage,
     ReadFailure,
 )
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.model import LagStatus, Stall
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
@@ -198,7 +199,9 @@ def test_unresponsive_connect_worker_raises_its_own_alert_and_keeps_task_alerts_
 
 
 def test_topics_hidden_by_acls_raise_an_alert() -> None:
-    hidden = ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 400 more topics", NOW)
+    hidden = ReadFailure(
+        *HIDDEN_TOPICS, "needs Describe on Topic of 400 more topics", NOW, kind=FailureKind.DENIED
+    )
     (seen,) = partly_blind_observations(cluster_state(replace(small(), faults=(hidden,))))
     assert (seen.key, seen.annotations["description"]) == ("watcher-blind:topics", hidden.reason)
 
@@ -207,7 +210,7 @@ def test_alert_is_raised_if_min_isr_is_unreadable_for_an_under_replicated_topic(
     short = builders.topic(
         "orders", [partition(0, (1, 2, 3), (1,))], settings=replace(SETTINGS, min_isr=None)
     )
-    denied = ReadFailure(MIN_ISR, "topics", "needs DescribeConfigs", NOW)
+    denied = ReadFailure(MIN_ISR, "topics", "needs DescribeConfigs", NOW, kind=FailureKind.DENIED)
     (seen,) = partly_blind_observations(cluster_state(kraft([short], faults=(denied,))))
     assert (seen.key, seen.is_explained) == ("watcher-blind:topics", False)
     assert seen.annotations["description"] == "min.insync.replicas is unknown: needs DescribeConfigs"
@@ -218,7 +221,7 @@ def test_alert_is_raised_if_min_isr_is_unreadable_for_an_under_replicated_topic(
 )
 def test_no_alert_is_raised_if_a_kafka_compatible_server_does_not_report_min_isr(reason: str) -> None:
     old = [replace(broker(number), version=KAFKA_COMPATIBLE) for number in (1, 2, 3)]
-    absent = ReadFailure(MIN_ISR, "topics", reason, NOW)
+    absent = ReadFailure(MIN_ISR, "topics", reason, NOW, kind=FailureKind.UNSUPPORTED)
     healthy = cluster_state(replace(small(), brokers=tuple(old), faults=(absent,)))
     assert unsupported_gaps(healthy) == {MIN_ISR}
     assert not list(partly_blind_observations(healthy))
@@ -226,7 +229,8 @@ def test_no_alert_is_raised_if_a_kafka_compatible_server_does_not_report_min_isr
 
 def test_broker_outage_suppresses_the_alert_about_unreadable_groups() -> None:
     snapshot = replace(
-        without_broker_2(small()), faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe", NOW),)
+        without_broker_2(small()),
+        faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe", NOW, kind=FailureKind.DENIED),),
     )
     blind = cluster_state(snapshot, view(stale_coordinators=frozenset({2})), SILENT_WORKER)
     assert {one.key: one.is_explained for one in partly_blind_observations(blind)} == {

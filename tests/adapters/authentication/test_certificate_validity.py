@@ -15,7 +15,7 @@ from ktui.adapters.authentication.certificate_validity import (
 )
 from ktui.adapters.authentication.security import Security, SecurityProtocol, TlsSettings
 from ktui.adapters.client.connections import reasons
-from ktui.adapters.common.errors import ConnectStep
+from ktui.adapters.common.errors import ConnectStep, FailureKind
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.live.advice import connection_advice
 from ktui.adapters.live.diagnostics import ClientCertificateCheck
@@ -119,9 +119,10 @@ def test_tls_error_explains_that_the_rejected_client_certificate_is_not_yet_vali
     monkeypatch.setattr(reasons.time, "time", lambda: 0.0)
     refused = ssl.SSLError()
     refused.reason = "SSLV3_ALERT_CERTIFICATE_UNKNOWN"
-    step, reason = reasons.describe_connect_error(refused, ConnectStep.TLS, security)
+    step, (reason, cause) = reasons.describe_connect_error(refused, ConnectStep.TLS, security)
     assert reason.startswith("the server rejected the client certificate, which is not valid before 20")
-    assert connection_advice(step, reason).startswith("check this machine's clock, or use a certificate")
+    advice = connection_advice(step, FailureKind.CLIENT_CERTIFICATE, cause)
+    assert advice.startswith("check this machine's clock, or use a certificate")
     life = client_certificate_validity(security.tls)
     assert life is not None
     assert not ClientCertificateCheck(life).is_ok

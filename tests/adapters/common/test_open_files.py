@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.reasons import describe_connect_error
-from ktui.adapters.common.errors import ConnectStep
+from ktui.adapters.common.errors import ConnectStep, FailureKind
 from ktui.adapters.common.open_files import raise_open_file_limit
 from ktui.adapters.live.advice import connection_advice
 
@@ -31,5 +31,5 @@ def test_soft_limit_on_open_files_is_raised_and_never_lowered(monkeypatch, soft,
 @pytest.mark.parametrize("step", [ConnectStep.NAME, ConnectStep.CONNECT])
 @pytest.mark.parametrize("is_advertised", [False, True])
 def test_advice_for_too_many_open_files_names_ulimit(step, is_advertised):
-    failure = describe_connect_error(OSError(errno.EMFILE, "Too many open files"), step, Security())
-    assert "ulimit -n" in connection_advice(*failure, is_advertised=is_advertised)
+    step, (_, cause) = describe_connect_error(OSError(errno.EMFILE, "Too many open files"), step, Security())
+    assert "ulimit -n" in connection_advice(step, FailureKind.OPEN_FILES, cause, is_advertised=is_advertised)

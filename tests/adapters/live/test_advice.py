@@ -10,6 +10,8 @@ from ktui.adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    FailureCause,
+    FailureDetail,
     FailureKind,
     ProtocolError,
     ZooKeeperConnectError,
@@ -19,41 +21,32 @@ from ktui.adapters.live.advice import connection_advice, with_advice
 
 @pytest.mark.parametrize("step", list(ConnectStep))
 def test_every_connection_step_has_troubleshooting_advice(step: ConnectStep) -> None:
-    assert connection_advice(step, "some reason")
+    assert connection_advice(step, FailureKind.OTHER, FailureKind.OTHER)
 
 
-@pytest.mark.parametrize(
-    ("step", "reason", "words"),
-    [
-        (ConnectStep.TLS, "the server's certificate was rejected: certificate has expired", "clock"),
-        (ConnectStep.TLS, "the server's certificate was rejected: self-signed certificate", "ssl.truststore"),
-        (
-            ConnectStep.TLS,
-            "the server appears to require a client certificate (ssl.keystore.location)",
-            "ssl.keystore",
-        ),
-        (ConnectStep.TLS, "the port uses TLS, but security.protocol is PLAINTEXT", "SASL_SSL"),
-        (
-            ConnectStep.SASL,
-            "PLAIN is not enabled on this listener; offered: SCRAM-SHA-512",
-            "one of the enabled mechanisms",
-        ),
-        (ConnectStep.SASL, "Authentication failed", "password"),
-        (ConnectStep.NAME, "its address is unknown", "that the broker is running"),
-    ],
-)
-def test_connection_advice_names_what_to_check_for_each_known_failure(
-    step: ConnectStep, reason: str, words: str
-) -> None:
-    assert words in connection_advice(step, reason)
+def test_advice_for_an_unknown_broker_is_to_check_that_it_runs() -> None:
+    error = ConnectError("broker 7", ConnectStep.NAME, "its address is unknown", FailureKind.UNKNOWN_ADDRESS)
+    assert "that the broker is running" in with_advice(error)
+
+
+def test_words_in_a_message_do_not_select_advice() -> None:
+    assert with_advice(ConnectionLostError("token-1:9092: no response")) == "token-1:9092: no response"
+    error = ConnectError("b:9092", ConnectStep.SASL, "unknown user token-service", FailureKind.SASL)
+    assert with_advice(error).endswith("the username and the password")
+
+
+def test_every_detail_has_advice() -> None:
+    for detail in FailureDetail:
+        error_class = ZooKeeperConnectError if detail is FailureDetail.CHROOT else ConnectError
+        error = error_class("b:9092", ConnectStep.TLS, "failed", FailureKind.OTHER)
+        assert with_advice(error) != with_advice(error.with_cause(detail))
 
 
 def test_advice_to_disable_tls_says_that_the_connection_would_be_unencrypted() -> None:
     reason = "the port does not use TLS"
-    assert "to connect without encryption" in connection_advice(ConnectStep.TLS, reason)
-    assert "to connect without encryption" in with_advice(
-        ZooKeeperConnectError("z:2181", ConnectStep.TLS, reason, FailureKind.OTHER)
-    )
+    for error_class in (ConnectError, ZooKeeperConnectError):
+        error = error_class("b:9093", ConnectStep.TLS, reason, FailureKind.NOT_TLS)
+        assert "to connect without encryption" in with_advice(error)
 
 
 def test_connection_advice_is_appended_to_the_error_message() -> None:
@@ -61,8 +54,9 @@ def test_connection_advice_is_appended_to_the_error_message() -> None:
     assert with_advice(refused).startswith("b:9092: connect: connection refused; check the port")
     assert with_advice(AllAddressesFailedError([refused, refused])).count("; check the port") == 1
     closed = ConnectionLostError("b:9092: SASL: closed; the listener may require authentication")
+    closed.kind = FailureKind.SASL_REQUIRED
     assert "; set security.protocol to SASL_SSL" in with_advice(closed)
-    assert "authentication; set " in with_advice(ConnectionLostError(f"{closed}."))
+    assert "authentication; set " in with_advice(ConnectionLostError(f"{closed}.").with_cause(closed.cause))
     assert (
         with_advice(ConnectionLostError("b:9092: no response within 5 s")) == "b:9092: no response within 5 s"
     )
@@ -71,29 +65,22 @@ def test_connection_advice_is_appended_to_the_error_message() -> None:
 
 
 @pytest.mark.parametrize(
-    ("step", "reason", "words"),
+    ("step", "cause", "words"),
     [
-        *((step, "some reason", "") for step in ConnectStep),
-        (ConnectStep.CONNECT, "connection refused", "that ZooKeeper is running"),
-        (
-            ConnectStep.PROTOCOL,
-            "the chroot /kafka does not exist in this ZooKeeper ensemble",
-            "zookeeper.connect",
-        ),
-        (
-            ConnectStep.TLS,
-            "the server's certificate was rejected: self-signed",
-            "zookeeper.ssl.truststore.location",
-        ),
-        (ConnectStep.SASL, "authentication failed: the username or password is wrong", "--zk-config"),
+        *((step, None, "") for step in ConnectStep),
+        (ConnectStep.CONNECT, FailureKind.REFUSED, "that ZooKeeper is running"),
+        (ConnectStep.PROTOCOL, FailureDetail.CHROOT, "zookeeper.connect"),
+        (ConnectStep.TLS, FailureKind.SERVER_CERTIFICATE, "zookeeper.ssl.truststore.location"),
+        (ConnectStep.SASL, None, "--zk-config"),
     ],
 )
 def test_zookeeper_connection_error_gets_zookeeper_specific_advice(
-    step: ConnectStep, reason: str, words: str
+    step: ConnectStep, cause: FailureCause | None, words: str
 ) -> None:
-    kind = FailureKind.REFUSED if reason == "connection refused" else FailureKind.OTHER
-    message = with_advice(ZooKeeperConnectError("zk:2181", step, reason, kind))
-    assert message.startswith(f"ZooKeeper zk:2181: {step}: {reason}; ")
+    message = with_advice(
+        ZooKeeperConnectError("zk:2181", step, "failed", FailureKind.OTHER).with_cause(cause)
+    )
+    assert message.startswith(f"ZooKeeper zk:2181: {step}: failed; ")
     assert words in message
     assert "security.protocol" not in message
 

@@ -73,7 +73,11 @@ async def test_unreachable_zookeeper_is_not_an_outage_while_a_broker_reads_from_
     poller = ZooKeeperWitnessPoller(polled, snapshot)
     await poller.poll()
     pool.link.assert_not_called()
-    events.append(SourceState(Stamp(SourceName.ZOOKEEPER, NOW), *NO_ZOOKEEPER, "refused", blocks=True))
+    events.append(
+        SourceState(
+            Stamp(SourceName.ZOOKEEPER, NOW), *NO_ZOOKEEPER, "refused", blocks=True, kind=FailureKind.REFUSED
+        )
+    )
     for _ in responses:
         await poller.poll()
 
@@ -115,7 +119,7 @@ async def test_guard_gets_registrations_from_a_broker_only_while_it_reads_from_z
     pool = polled.pool = Mock()
     pool.sibling.return_value = pool
     pool.link.return_value.versions = AsyncMock(return_value={ApiKey.LEADER_AND_ISR: None})
-    faults = (ReadFailure(*NO_ZOOKEEPER, "refused", NOW, blocks=True),)
+    faults = (ReadFailure(*NO_ZOOKEEPER, "refused", NOW, blocks=True, kind=FailureKind.REFUSED),)
     poller = ZooKeeperWitnessPoller(polled, lambda: ClusterSnapshot(mode=Mode.ZOOKEEPER, faults=faults))
     poller.list_topics = listing = AsyncMock(return_value=["orders"])
     unreachable = AsyncMock(side_effect=NoResponseError("refused"))
@@ -148,7 +152,11 @@ async def test_no_broker_is_asked_if_the_failing_address_has_worked_before(
     poller = ZooKeeperWitnessPoller(polled, snapshot)
     poller.policy.role = role
     poller.is_route_lost = lambda: True
-    events.append(SourceState(Stamp(SourceName.ZOOKEEPER, NOW), *NO_ZOOKEEPER, "refused", blocks=True))
+    events.append(
+        SourceState(
+            Stamp(SourceName.ZOOKEEPER, NOW), *NO_ZOOKEEPER, "refused", blocks=True, kind=FailureKind.REFUSED
+        )
+    )
 
     await poller.poll()
 
@@ -180,7 +188,7 @@ async def test_single_check_in_a_new_container_risks_no_thread_and_claims_no_out
     pool.sibling.return_value = pool
     polled.scope = WHOLE_CLUSTER
     pool.link.return_value.versions = AsyncMock(return_value={ApiKey.LEADER_AND_ISR: None})
-    polled.set_fault(*NO_ZOOKEEPER, "refused", blocks=True)
+    polled.set_fault(*NO_ZOOKEEPER, "refused", blocks=True, kind=FailureKind.REFUSED)
     if situation == "refusing broker":
         polled.set_fault(VERSIONS, "broker 3", "refused", kind=FailureKind.REFUSED)
 
@@ -202,7 +210,7 @@ async def test_consoles_and_status_ask_no_broker_and_strict_fails_if_zookeeper_m
 ):
     polled, events = state(Mode.ZOOKEEPER, zookeeper="z:2181")
     polled.pool = Mock()
-    polled.set_fault(*NO_ZOOKEEPER, "refused", blocks=True)
+    polled.set_fault(*NO_ZOOKEEPER, "refused", blocks=True, kind=FailureKind.REFUSED)
 
     def snapshot():
         return replace(

@@ -22,6 +22,7 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.safe_to_stop.judge import assess_stop
 from ktui.adapters.safe_to_stop.preconditions import ProbeResults
@@ -68,7 +69,7 @@ def test_safe_to_stop_check_verifies_only_the_preconditions_that_apply_to_the_no
 
 @pytest.mark.parametrize("snapshot", [zookeeper(HEALTHY), kraft(HEALTHY, mode=Mode.MIGRATING)])
 def test_broker_is_not_safe_to_stop_while_zookeeper_is_down(snapshot: ClusterSnapshot) -> None:
-    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
+    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True, kind=FailureKind.REFUSED)
     found = verdict(replace(snapshot, faults=(down,)))
     assert reason_summary(found) == ("block no-zookeeper",)
     assert found.answer == "no"
@@ -164,7 +165,7 @@ def test_silent_node_is_not_known_to_be_down_without_a_quorum(node: int) -> None
 
 
 def test_silent_broker_is_not_known_to_be_down_without_zookeeper() -> None:
-    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
+    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True, kind=FailureKind.REFUSED)
     found = verdict(zookeeper(HEALTHY, brokers=ONLY_FIRST_UP, faults=(down,)), 2)
     assert (found.is_away, found.answer) == (False, "no")
 

@@ -81,7 +81,7 @@ def test_outage_summary_advises_starting_zookeeper_if_zookeeper_is_not_respondin
 
 
 def test_outage_summary_suggests_connecting_directly_to_a_broker_if_zookeeper_is_unreachable() -> None:
-    silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True)
+    silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True, kind=FailureKind.REFUSED)
     _, goes_on, _, following = outage_lines(ClusterSnapshot(faults=(silence,)))
     assert goes_on == "   Working    unknown: the broker addresses are stored in ZooKeeper"
     assert "-b HOST:PORT" in following

@@ -84,7 +84,15 @@ def without_quorum(*brokers: int | Broker, voters: tuple[int, ...] = (101, 102, 
 
 def without_zookeeper(*brokers: int | Broker) -> ClusterSnapshot:
     scripted = cluster(*brokers, mode=Mode.ZOOKEEPER)
-    scripted.apply(SourceState(scripted.stamp(SourceName.ZOOKEEPER), *NO_ZOOKEEPER, "refused", blocks=True))
+    scripted.apply(
+        SourceState(
+            scripted.stamp(SourceName.ZOOKEEPER),
+            *NO_ZOOKEEPER,
+            "refused",
+            blocks=True,
+            kind=FailureKind.REFUSED,
+        )
+    )
     return scripted.reducer.snapshot
 
 
@@ -209,7 +217,7 @@ def test_advice_is_to_check_an_unreachable_zookeeper_first_unless_a_broker_reach
     is_unconfirmed, steps
 ) -> None:
     faults = (
-        ReadFailure(*NO_ZOOKEEPER, "connection refused", START),
+        ReadFailure(*NO_ZOOKEEPER, "connection refused", START, kind=FailureKind.REFUSED),
         ReadFailure(ZOOKEEPER_ROUTE, "this machine", "no route", START, is_urgent=is_unconfirmed),
     )
     snapshot = replace(cluster(1, mode=Mode.ZOOKEEPER).reducer.snapshot, faults=faults)

@@ -55,7 +55,12 @@ def verdict_from_problems(problems: Sequence[Problem], not_known: Sequence[str] 
             Tone.BAD,
         ),
         (
-            kraft([OK], controller=None, controller_reason="needs Describe on Cluster"),
+            kraft(
+                [OK],
+                controller=None,
+                controller_reason="needs Describe on Cluster",
+                controller_failure_kind=FailureKind.DENIED,
+            ),
             "○ OK so far (unknown: controller)",
             Tone.NORMAL,
         ),
@@ -63,7 +68,11 @@ def verdict_from_problems(problems: Sequence[Problem], not_known: Sequence[str] 
             kraft(
                 [OK],
                 controller=None,
-                faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 3 more", NOW),),
+                faults=(
+                    ReadFailure(
+                        *HIDDEN_TOPICS, "needs Describe on Topic of 3 more", NOW, kind=FailureKind.DENIED
+                    ),
+                ),
             ),
             "○ OK so far (unknown: some topics, controller)",
             Tone.NORMAL,

@@ -3,6 +3,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.common.errors import FailureKind
 from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.views.overview.broker_panel import broker_panel
 from ktui.tui.views.overview.facts import OverviewFacts
@@ -42,6 +43,8 @@ def test_metadata_source_line_in_a_replay_does_not_mention_permissions() -> None
 
 
 def test_metadata_source_line_shows_broker_polling_if_the_metadata_log_is_unreadable() -> None:
-    fault = ReadFailure("metadata log", "controllers", "needs ClusterAction", NOW, blocks=True)
+    fault = ReadFailure(
+        "metadata log", "controllers", "needs ClusterAction", NOW, blocks=True, kind=FailureKind.DENIED
+    )
     for sources in (("poll",), ("metadata-log", "poll")):
         assert POLLING_FALLBACK in lines_of(replace(small(), sources=sources, faults=(fault,)))

@@ -6,6 +6,7 @@ import pytest
 
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, DiskSizes, LogDirUsage, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import FailureKind
 from ktui.tui.actions.selection import Selection
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
@@ -179,7 +180,12 @@ async def test_partitions_screen_says_not_loaded_until_metadata_arrives() -> Non
 
 async def test_console_says_that_no_topics_are_visible_if_acls_hide_them_all() -> None:
     blind = without_broker_2(
-        kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
+        kraft(
+            [],
+            faults=(
+                ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW, kind=FailureKind.DENIED),
+            ),
+        )
     )
     async with console(blind) as ui:
         for keys in (("4", "z"), ("3", "z"), ("5", "tab")):

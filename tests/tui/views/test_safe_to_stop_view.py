@@ -13,7 +13,7 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_ZOOKEEPER, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.errors import FailureKind, NoResponseError
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
@@ -176,7 +176,7 @@ async def test_safe_to_stop_check_stays_pending_while_no_broker_responds(brokers
 
 @pytest.mark.slow
 async def test_rolling_restart_suggests_no_next_broker_while_zookeeper_is_down(brokers: Brokers) -> None:
-    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 600, blocks=True)
+    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 600, blocks=True, kind=FailureKind.REFUSED)
     async with opened(zookeeper([topic("orders")], faults=(down,))) as ui:
         await ui.until(lambda: "Wait: " in ui.text and "─ Broker 1: no" in ui.text)
         assert "ZooKeeper is unreachable: if" in ui.line_with("✕ 1 ")
@@ -185,7 +185,9 @@ async def test_rolling_restart_suggests_no_next_broker_while_zookeeper_is_down(b
 
 @pytest.mark.slow
 async def test_safe_to_stop_verdict_is_unknown_if_some_topics_cannot_be_described(brokers: Brokers) -> None:
-    hidden = ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 1 more topic", NOW)
+    hidden = ReadFailure(
+        *HIDDEN_TOPICS, "needs Describe on Topic of 1 more topic", NOW, kind=FailureKind.DENIED
+    )
     async with opened(replace(small(), faults=(hidden,))) as ui:
         await ui.until(lambda: "─ Broker 1: unknown" in ui.text)
         assert "not verified: topic visibility, partition availability" in ui.text

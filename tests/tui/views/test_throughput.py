@@ -10,6 +10,7 @@ import pytest
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ReadFailure
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.past.model import PastTraffic
@@ -227,7 +228,10 @@ async def test_new_rates_cause_no_redraw_while_the_console_is_paused(repaints: l
 
 
 async def test_overview_shows_no_message_rate_if_permissions_hide_all_topics() -> None:
-    blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
+    blind = kraft(
+        [],
+        faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW, kind=FailureKind.DENIED),),
+    )
     async with console(blind, size=WIDE) as ui:
         await ui.move(rates({CLUSTER: (0.0,) * 5}))
         assert "No topics are visible" in ui.text

@@ -9,6 +9,7 @@ from textual import events
 
 from ktui.adapters.cluster.model import DiskSizes, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.text.formats import rate
@@ -235,7 +236,7 @@ async def test_pressing_y_twice_quickly_copies_only_the_topic_name() -> None:
 
 
 async def test_topic_size_column_shows_denied_if_describing_log_dirs_is_denied() -> None:
-    faults = (ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW),)
+    faults = (ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW, kind=FailureKind.DENIED),)
     async with console(replace(small(), sizes=DiskSizes(), faults=faults)) as ui:
         await ui.press("3")
         assert "denied" in ui.line_with("payments")

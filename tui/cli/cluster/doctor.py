@@ -14,7 +14,13 @@ from typing import Any, Final
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import AdapterError, ConfigError, WrongClusterError, ZooKeeperConnectError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConfigError,
+    FailureKind,
+    WrongClusterError,
+    ZooKeeperConnectError,
+)
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.live.advice import zookeeper_advice
@@ -162,9 +168,8 @@ async def _check_zookeeper(
                 emit(f"  {'':<10} warning: {server.address} is unavailable: {server.detail}")
     expected = target.expect_cluster_id
     if None not in (expected, found.cluster_id) and found.cluster_id != expected:
-        raise WrongClusterError(
-            f"{ensemble} belongs to cluster {found.cluster_id}, not {expected} as expected"
-        )
+        message = f"{ensemble} belongs to cluster {found.cluster_id}, not {expected} as expected"
+        raise WrongClusterError(message).with_cause(FailureKind.WRONG_CLUSTER)
     return replace(target, bootstrap_servers=target.bootstrap_servers or found.brokers), found.cluster_id
 
 

@@ -173,7 +173,7 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
     if (mismatch := attempt.mismatch) is not None:
         yield f"{prefix}: {steps}, but {colourise(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
         advice = connection_advice(
-            mismatch.step, mismatch.reason, is_advertised=attempt.is_advertised, kind=mismatch.kind
+            mismatch.step, mismatch.kind, mismatch.cause, is_advertised=attempt.is_advertised
         )
         yield f"  {'':<10} hint: {advice}"
         return
@@ -206,14 +206,14 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
 def _advice(attempt: ConnectionCheck, step: ConnectStep) -> str:
     """Return a suggested fix for the step at which a connection attempt failed."""
     if attempt.what == CONTROLLER:
-        return controller_advice(step, attempt.reason or "", attempt.kind)
+        return controller_advice(step, attempt.kind, attempt.cause)
     return connection_advice(
         step,
-        attempt.reason or "",
+        attempt.kind,
+        attempt.cause,
         is_advertised=attempt.is_advertised,
         address=str(attempt.address),
         also_at=None if attempt.also_at is None else str(attempt.also_at),
-        kind=attempt.kind,
     )
 
 

@@ -123,4 +123,5 @@ def require_response(faults: Sequence[ReadFailure], groups: Sequence[object]) ->
     if not groups and faults:
         if all(fault.is_unsupported for fault in faults):
             raise NoResponseError(faults[0].reason)  # Not NotSupportedError: scripts rely on exit code 2.
-        raise NoResponseError("; ".join(f"{fault.where}: {fault.reason}" for fault in faults))
+        message = "; ".join(f"{fault.where}: {fault.reason}" for fault in faults)
+        raise NoResponseError(message).with_cause(faults[0].cause or faults[0].kind)

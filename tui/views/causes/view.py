@@ -13,7 +13,7 @@ from textual import on
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.causes.facts import GroupFacts
@@ -268,12 +268,13 @@ class CausesView(PageTabView, DetailedTableView):
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus a failed inspection and each fact that could not be read."""
-        unknown = {} if self._diagnosis is None else self._diagnosis.facts.unknown
-        missing = [
-            ReadFailure(f"{fact} unknown", "", reason, self._unknown_since)
-            for fact, reason in unknown.items()
-        ]
-        return (*super().faults(), *self._reader.faults("causes", f"group {self._group}"), *missing)
+        faults = [*super().faults(), *self._reader.faults("causes", f"group {self._group}")]
+        if self._diagnosis is not None:
+            facts = self._diagnosis.facts
+            for fact, reason in facts.unknown.items():
+                kind = FailureKind.UNSUPPORTED if fact in facts.unsupported else None
+                faults.append(ReadFailure(f"{fact} unknown", "", reason, self._unknown_since, kind=kind))
+        return faults
 
     def empty_text(self, model: RowModel) -> str:
         diagnosis = self._diagnosis

@@ -286,4 +286,4 @@ def test_rejected_scram_login_names_a_non_ascii_user_name_as_the_cause() -> None
         SecurityProtocol.SASL_PLAINTEXT, PasswordLogin(Mechanism.SCRAM_SHA_512, "Jürgen", Secret("x"))
     )
     error = SaslAuthenticationFailed("invalid credentials")
-    assert "rejects user names with non-ASCII" in (describe_sasl_error(error, security, ()) or "")
+    assert "rejects user names with non-ASCII" in describe_sasl_error(error, security, ()).reason

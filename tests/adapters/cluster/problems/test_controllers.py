@@ -19,6 +19,7 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import (
     ProblemImpact,
@@ -201,7 +202,9 @@ def test_unreachable_zookeeper_is_reported_as_the_critical_cause_of_a_missing_co
 
 
 def test_zookeeper_outage_duration_is_only_a_lower_bound_if_zookeeper_never_responded():
-    silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True)
+    silence = ReadFailure(
+        *NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True, kind=FailureKind.REFUSED
+    )
     worst = detect(ClusterSnapshot(faults=(silence,))).worst
     assert worst is not None
     assert (worst.kind, worst.is_at_least) == (ProblemKind.ZOOKEEPER_UNREACHABLE, True)
@@ -215,6 +218,8 @@ def test_cluster_is_reported_as_unreachable_if_zookeeper_lists_no_brokers():
 
 
 def test_unreachable_zookeeper_is_no_problem_after_migration_to_kraft():
-    silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True)
+    silence = ReadFailure(
+        *NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True, kind=FailureKind.REFUSED
+    )
     seen = snapshot(controller=Controller(101, 7, "quorum"), quorum=led(), faults=(silence,))
     assert detect(seen).problems == ()

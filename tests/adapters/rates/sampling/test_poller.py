@@ -12,6 +12,7 @@ from ktui.adapters.client.requests.offsets import table as offsets_table
 from ktui.adapters.client.requests.offsets.table import DecodedOffsets
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.exact import BrokerCounters
 from ktui.adapters.rates.keys import CLUSTER
@@ -314,7 +315,10 @@ async def test_broker_rates_are_unknown_if_missing_permissions_may_hide_all_topi
     async with watched() as cluster:
         assert (await cluster.tick()).per_s(1) == 0
         fault = ReadFailure(
-            *NO_TOPICS_RETURNED, "needs Describe on Topic, if the cluster has any topics", 0.0
+            *NO_TOPICS_RETURNED,
+            "needs Describe on Topic, if the cluster has any topics",
+            0.0,
+            kind=FailureKind.DENIED,
         )
         blind = replace(cluster.leaders.snapshot(), faults=(fault,))
         cluster.rates.snapshot = lambda: blind

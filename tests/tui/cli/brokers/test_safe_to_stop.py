@@ -280,7 +280,9 @@ async def test_safe_to_stop_answers_unknown_for_a_missing_broker_if_metadata_is_
 async def test_safe_to_stop_answers_unknown_if_acls_may_hide_topics(
     cluster: Cluster, place: tuple[str, str], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    cluster.known = replace(cluster.known, faults=(ReadFailure(*place, "needs Describe on Topic", NOW),))
+    cluster.known = replace(
+        cluster.known, faults=(ReadFailure(*place, "needs Describe on Topic", NOW, kind=FailureKind.DENIED),)
+    )
     assert await may_stop(1) == 2
     assert capsys.readouterr() == (
         "broker 1: unknown\n"

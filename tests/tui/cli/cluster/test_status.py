@@ -28,7 +28,10 @@ REFUSED = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused", Fa
 
 
 def test_status_shows_all_totals_as_unknown_if_acls_hide_every_topic() -> None:
-    blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
+    blind = kraft(
+        [],
+        faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW, kind=FailureKind.DENIED),),
+    )
     document = status_document(blind, limit=None)
     assert set(document["counts"].values()) == {None}
     assert document["problems_total"] is None

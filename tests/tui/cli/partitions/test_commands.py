@@ -20,7 +20,7 @@ from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
-from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.errors import ConfigError, FailureKind, RequestError
 from ktui.tui.cli.partitions import changing as partition_changing
 from ktui.tui.cli.partitions.reading import reassignments_document, throttle_notes
 from tests.adapters.changes.scenarios import with_orders
@@ -85,7 +85,12 @@ async def test_leader_election_exits_1_if_acls_hide_every_topic(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     async def snapshot() -> ClusterSnapshot:
-        return kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
+        return kraft(
+            [],
+            faults=(
+                ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW, kind=FailureKind.DENIED),
+            ),
+        )
 
     @asynccontextmanager
     async def open_cluster(_target: ConnectionConfig, **_: bool) -> AsyncIterator[SimpleNamespace]:

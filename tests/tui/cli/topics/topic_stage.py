@@ -17,6 +17,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFailure
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.topic_users import quick
 from ktui.adapters.topic_users.model import TopicUsers
 from ktui.tui.cli.changes import run_change
@@ -48,7 +49,7 @@ SNAPSHOT = ClusterSnapshot(
     topics=TopicMap.of(TOPICS),
     is_loaded=True,
     sizes=DiskSizes(by_topic={"orders": 5000}),
-    faults=(ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", 1.5),),
+    faults=(ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", 1.5, kind=FailureKind.DENIED),),
 )
 
 

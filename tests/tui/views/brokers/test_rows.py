@@ -14,6 +14,7 @@ from ktui.adapters.cluster.model import (
     LogDirUsage,
     ReadFailure,
 )
+from ktui.adapters.common.errors import FailureKind
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers import rows as brokers
 from ktui.widgets.tables.columns import lay_out
@@ -62,13 +63,16 @@ def test_leader_and_replica_counts_of_a_broker_are_unknown_until_topics_are_load
 
 
 def test_leader_and_replica_counts_of_a_broker_are_unknown_if_no_topic_is_visible() -> None:
-    blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
+    blind = kraft(
+        [],
+        faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW, kind=FailureKind.DENIED),),
+    )
     row = broker_cells(blind, 1)
     assert [row[key] for key in ("leaders", "replicas", "out", "skew")] == ["?"] * 4
 
 
 def test_broker_disk_column_shows_denied_if_describing_log_dirs_is_denied() -> None:
-    fault = ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW)
+    fault = ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW, kind=FailureKind.DENIED)
     snapshot = kraft([], faults=(fault,))
     assert broker_cells(snapshot, 1)["disk"] == "denied"
     assert broker_cells(snapshot, 2)["disk"] == "?"

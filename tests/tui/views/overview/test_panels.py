@@ -9,6 +9,7 @@ import pytest
 from textual.geometry import Region, Size
 
 from ktui.adapters.cluster.model import HUNG, NO_BROKER, BrokerState, ClusterSnapshot, DiskSizes, ReadFailure
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS
 from ktui.adapters.live.problem_detector import ProblemDetector
@@ -269,7 +270,8 @@ def test_broker_panel_keeps_a_space_between_a_long_broker_id_and_the_rack() -> N
 @pytest.mark.parametrize("width", [30, 36, 60, 78])
 def test_broker_panel_keeps_a_space_before_the_word_denied_in_the_disk_column(width: int) -> None:
     faults = tuple(
-        ReadFailure("log dirs", f"broker {at}", "needs Describe on Cluster", NOW) for at in (1, 2, 3)
+        ReadFailure("log dirs", f"broker {at}", "needs Describe on Cluster", NOW, kind=FailureKind.DENIED)
+        for at in (1, 2, 3)
     )
     denied = facts(replace(small(), sizes=DiskSizes(), faults=faults), rates=rates({1: (749.0,) * 30}))
     row = plain(broker_panel(denied, width, 5).rows[0].line)

@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import FailureKind
 from tests.tui.builders import NOW, without_broker_2
 from tests.tui.harness import console
 from tests.tui.states import zookeeper_lost
@@ -18,7 +19,7 @@ async def test_overview_shows_one_ordered_recovery_plan_if_zookeeper_and_a_broke
     withheld = ReadFailure(
         "min.insync.replicas", "cluster", "DescribeConfigs not sent: ZooKeeper is down", NOW
     )
-    denied = ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW)
+    denied = ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW, kind=FailureKind.DENIED)
     async with console(replace(without_broker_2(lost), faults=(*lost.faults, withheld, denied))) as ui:
         await ui.until(lambda: "Next:" in ui.text)
         assert "1. start ZooKeeper   2. start broker 2   3. press E" in ui.line_with("Next:")

@@ -8,6 +8,7 @@ import pytest
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import FailureKind
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.lists.partition_health import partitions_in_class
 from ktui.tui.lists.slices import run_steps_sync
@@ -101,7 +102,7 @@ def test_search_for_unhealthy_partitions_gives_the_same_result_when_repeated() -
 
 def test_read_failures_beyond_the_line_limit_are_summarized_as_a_count() -> None:
     faults = [
-        ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW - 60),
+        ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW - 60, kind=FailureKind.DENIED),
         ReadFailure("zookeeper", "z:2181", "connection lost\x1b[2J", NOW - 5, blocks=True),
         ReadFailure("configs", "broker 1", "did not answer in 2 s", NOW),
     ]
@@ -115,7 +116,7 @@ def test_read_failures_beyond_the_line_limit_are_summarized_as_a_count() -> None
 
 def test_unreadable_value_is_shown_as_denied_if_unauthorized_and_otherwise_as_a_question_mark() -> None:
     faults = (
-        ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW),
+        ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW, kind=FailureKind.DENIED),
         ReadFailure("log dirs", "broker 2", "did not answer in 2 s", NOW),
     )
     snapshot = kraft([], faults=faults)
