@@ -24,7 +24,7 @@ from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import count_partitions, partition_at
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.past.model import Past, PastSource, SourceUnavailableError
+from ktui.adapters.past.model import EventHistory, PastSource, SourceUnavailableError
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.adapters.timeline.timeline import Timeline
@@ -72,7 +72,7 @@ class _Sample:
 
 async def read_epochs(
     pool: BrokerPool, first: ClusterSnapshot, current: ClusterSnapshot, since: float, until: float
-) -> Past:
+) -> EventHistory:
     """Return the brokers whose preferred partitions changed epoch before the snapshot `first`. Raises AdapterError."""
     if are_at_least(_KEEPS_EPOCH_ON_SHRINK, [first.metadata_version]) is False:
         raise SourceUnavailableError("before metadata.version 3.6, every ISR shrink changes them")
@@ -107,7 +107,9 @@ async def read_epochs(
     if unsampled:
         brokers = f"broker{'s' if len(unsampled) > 1 else ''} {', '.join(unsampled)}"
         notes = (*notes, f"no hint for {brokers}: no record of that time was sampled")
-    return Past(PastSource.LEADER_EPOCHS, begins_at, until, groups, _UNKNOWN, notes, sampled=len(known))
+    return EventHistory(
+        PastSource.LEADER_EPOCHS, begins_at, until, groups, _UNKNOWN, notes, sampled=len(known)
+    )
 
 
 def _choose_samples(

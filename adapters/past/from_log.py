@@ -14,14 +14,14 @@ from ktui.adapters.metadata_log.window import LogWindow, WindowReader
 from ktui.adapters.past.log_assignments import EarlierAssignments
 from ktui.adapters.past.log_events import LogEvents
 from ktui.adapters.past.log_partitions import PartitionEvents
-from ktui.adapters.past.model import Past, PastQuery, PastSource, SourceUnavailableError
+from ktui.adapters.past.model import EventHistory, PastQuery, PastSource, SourceUnavailableError
 
 _KEEPS_EPOCH_ON_SHRINK: Final = 12
 """The level of metadata.version 3.6-IV0. Before it, every ISR shrink names the leader again."""
 _FIRST_LOAD_POLL_S: Final = 0.1
 
 
-async def read_log(cluster: LiveCluster[Any], query: PastQuery) -> Past:
+async def read_log(cluster: LiveCluster[Any], query: PastQuery) -> EventHistory:
     """Return the past from the cluster's metadata log source. Raises AdapterError."""
     source = next(each for each in cluster.sources if isinstance(each, MetadataLogSource))
     while cluster.poll.state.log.is_pending:  # noqa: ASYNC110 - the source gives up by itself
@@ -31,7 +31,7 @@ async def read_log(cluster: LiveCluster[Any], query: PastQuery) -> Past:
     return await read_before(source.follower, query)
 
 
-async def read_log_once(cluster: LiveCluster[Any], query: PastQuery) -> Past:
+async def read_log_once(cluster: LiveCluster[Any], query: PastQuery) -> EventHistory:
     """Return the past from the metadata log, also if the cluster does not follow it. Raises AdapterError.
 
     This needs ClusterAction, so call it only at the user's request. A failure is not retried.
@@ -46,7 +46,7 @@ async def read_log_once(cluster: LiveCluster[Any], query: PastQuery) -> Past:
     return past
 
 
-async def read_before(follower: LogFollower, query: PastQuery) -> Past:
+async def read_before(follower: LogFollower, query: PastQuery) -> EventHistory:
     """Return the past that ends where the follower's changes begin. Raises AdapterError."""
     start = follower.first_load
     image = follower.image
@@ -73,14 +73,14 @@ def _read_assignments(window: LogWindow, query: PastQuery) -> EarlierAssignments
     earlier = EarlierAssignments()
     for batch in window.batches:
         for _ in earlier.add(batch):
-            query.give_way()
+            query.yield_to_ui()
     return earlier
 
 
-def _interpret(window: LogWindow, events: LogEvents, skew_s: float, query: PastQuery) -> Past:
+def _interpret(window: LogWindow, events: LogEvents, skew_s: float, query: PastQuery) -> EventHistory:
     while window.batches:
         for _ in events.add(window.batches.popleft()):
-            query.give_way()
+            query.yield_to_ui()
     timeline = events.finish()
     notes = [window.shortfall] if window.shortfall else []
     if timeline.dropped:
@@ -90,7 +90,7 @@ def _interpret(window: LogWindow, events: LogEvents, skew_s: float, query: PastQ
         notes.append(
             f"times are the controller's, whose newest record is {abs(skew_s):,.0f} s {side} this host"
         )
-    return Past(
+    return EventHistory(
         PastSource.METADATA_LOG,
         min(window.ends_at, max(window.begins_at, timeline.since or 0.0)),
         window.ends_at,

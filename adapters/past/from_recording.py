@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.cluster.events import SourceName
-from ktui.adapters.past.model import Past, PastQuery, PastSource, SourceUnavailableError
+from ktui.adapters.past.model import EventHistory, PastQuery, PastSource, SourceUnavailableError
 from ktui.adapters.recordings.directories.tape import DirectoryTape
 from ktui.adapters.recordings.player import MIN_GAP_S, Player
 from ktui.adapters.timeline.event_group import EventGroup, unfinished
@@ -18,7 +18,7 @@ _GROWTH: Final = 6
 """A recording only plays forward, so longer periods are tried in turn, and the last one that was affordable counts."""
 
 
-def read_recording(directory: Path, cluster_id: str | None, query: PastQuery) -> Past:
+def read_recording(directory: Path, cluster_id: str | None, query: PastQuery) -> EventHistory:
     """Play the recording in a directory. This blocks, so call it on a worker thread. Raises AdapterError."""
     deadline = time.thread_time() + query.cpu_s
     tape = DirectoryTape(directory)
@@ -28,7 +28,7 @@ def read_recording(directory: Path, cluster_id: str | None, query: PastQuery) ->
         raise SourceUnavailableError("it begins later")
     player = Player(tape)
     span_s = _FIRST_SPAN_S
-    past: Past | None = None
+    past: EventHistory | None = None
     while True:
         since = max(query.since, query.until - span_s)
         if tape.chapter_at(since) == tape.chapter_at(query.since):
@@ -49,13 +49,13 @@ def read_recording(directory: Path, cluster_id: str | None, query: PastQuery) ->
 
 def _play(
     player: Player, cluster_id: str | None, since: float, query: PastQuery, deadline: float
-) -> Past | None:
+) -> EventHistory | None:
     """Return the events from `since`, or None if the thread's CPU time passes `deadline`."""
     groups: list[EventGroup] = []
     reducer = None
     begins_at = None
     for at in player.skim(since, query.until):
-        query.give_way()
+        query.yield_to_ui()
         if time.thread_time() > deadline:
             return None
         if reducer is not None and reducer is not player.reducer:
@@ -72,7 +72,7 @@ def _play(
     timeline = player.timeline()
     begins_at = max(begins_at, since, (timeline.since or 0.0) if timeline.dropped else 0.0)
     is_polled = player.reducer.timeline.topics_source is SourceName.POLL
-    return Past(
+    return EventHistory(
         PastSource.RECORDING,
         begins_at,
         min(query.until, player.tape.ends_at),

@@ -10,7 +10,7 @@ from typing import Any, Final
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.live.connect import LiveCluster
-from ktui.adapters.past.model import Past, PastQuery, PastSource, SourceUnavailableError
+from ktui.adapters.past.model import EventHistory, PastQuery, PastSource, SourceUnavailableError
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.incident_tracker import MAX_GAP_S
 from ktui.adapters.timeline.kinds import EventKind
@@ -25,7 +25,9 @@ _UNKNOWN: Final = ("downtime", "leader moves", "deleted topics", "earlier change
 _BATCH: Final = 1_000
 
 
-async def read_zookeeper(cluster: LiveCluster[Any], snapshot: ClusterSnapshot, query: PastQuery) -> Past:
+async def read_zookeeper(
+    cluster: LiveCluster[Any], snapshot: ClusterSnapshot, query: PastQuery
+) -> EventHistory:
     """Return the past through the session that the cluster already has. Raises AdapterError or TimeoutError."""
     if cluster.zookeeper is not None:
         session = await SourceAccess(cluster.zookeeper, snapshot.cluster_id).session()
@@ -38,7 +40,9 @@ async def read_zookeeper(cluster: LiveCluster[Any], snapshot: ClusterSnapshot, q
     return await read_znodes(session, [topic.name for topic in snapshot.topics], query, timeout_s)
 
 
-async def read_znodes(session: ZkSession, topics: Sequence[str], query: PastQuery, timeout_s: float) -> Past:
+async def read_znodes(
+    session: ZkSession, topics: Sequence[str], query: PastQuery, timeout_s: float
+) -> EventHistory:
     """Return the last registrations, election and config changes, and the topics' creations."""
     hidden: dict[str, None] = {}
 
@@ -69,18 +73,20 @@ async def read_znodes(session: ZkSession, topics: Sequence[str], query: PastQuer
     return await asyncio.to_thread(_as_past, entries, (*_UNKNOWN, *hidden), query)
 
 
-def _as_past(entries: Sequence[TimelineEntry], unknown: tuple[str, ...], query: PastQuery) -> Past:
+def _as_past(entries: Sequence[TimelineEntry], unknown: tuple[str, ...], query: PastQuery) -> EventHistory:
     """Group the entries of the period. Those after it are on the live timeline, unless ZooKeeper's clock is ahead."""
     ahead_s = max((entry.at for entry in entries), default=0.0) - time.time()
     is_ahead = ahead_s > MAX_GAP_S
     ends_at = time.time() + ahead_s + 1 if is_ahead else query.until
     incidents = Timeline().incidents
     for entry in sorted(entries, key=lambda entry: entry.at):
-        query.give_way()
+        query.yield_to_ui()
         if query.since <= entry.at < ends_at:
             incidents.add(entry, entry.kind, joins_s=0.0 if entry.topic is None else MAX_GAP_S / 2)
     notes = (f"times are ZooKeeper's, whose clock is at least {ahead_s:,.0f} s ahead",) if is_ahead else ()
-    return Past(PastSource.ZOOKEEPER, query.since, ends_at, incidents.store.snapshot().groups, unknown, notes)
+    return EventHistory(
+        PastSource.ZOOKEEPER, query.since, ends_at, incidents.store.snapshot().groups, unknown, notes
+    )
 
 
 def _stamp(at_ms: int) -> Stamp:

@@ -34,7 +34,7 @@ class SourceUnavailableError(AdapterError):
 
 
 @frozen
-class Past:
+class EventHistory:
     """What one source shows of the period before `ends_at`. Without a source, the whole period is unknown."""
 
     source: PastSource | None
@@ -65,7 +65,7 @@ class PastQuery:
     def since(self) -> float:
         return self.until - self.span_s
 
-    def give_way(self) -> None:
+    def yield_to_ui(self) -> None:
         """Pause a worker thread while the UI is busy. Raises SourceUnavailableError once the query is cancelled."""
         if self.cancelled.is_set():
             raise SourceUnavailableError("cancelled")

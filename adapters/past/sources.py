@@ -11,7 +11,7 @@ from typing import Any
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.connect import LiveCluster
-from ktui.adapters.past.model import Past, PastQuery
+from ktui.adapters.past.model import EventHistory, PastQuery
 
 FindRecordings = Callable[[], Path | None]
 """A function that returns the directory in which the cluster is recorded, if any. It may raise AdapterError."""
@@ -19,32 +19,32 @@ FindRecordings = Callable[[], Path | None]
 
 async def read_past(
     cluster: LiveCluster[Any], snapshot: ClusterSnapshot, query: PastQuery, find_recordings: FindRecordings
-) -> Past:
+) -> EventHistory:
     """Return the past from the metadata log, else a recording, else ZooKeeper, or else a past without a source."""
 
     # Each source is imported on use, because most consoles need none or one of them.
-    async def log() -> Past | None:
+    async def log() -> EventHistory | None:
         if not cluster.target.live_log or snapshot.mode is Mode.ZOOKEEPER:
             return None
         from ktui.adapters.past.from_log import read_log
 
         return await read_log(cluster, query)
 
-    def recording() -> Past | None:
+    def recording() -> EventHistory | None:
         if (directory := find_recordings()) is None:
             return None
         from ktui.adapters.past.from_recording import read_recording
 
         return read_recording(directory, snapshot.cluster_id, query)
 
-    async def znodes() -> Past | None:
+    async def znodes() -> EventHistory | None:
         if snapshot.mode is not Mode.ZOOKEEPER:
             return None
         from ktui.adapters.past.from_znodes import read_zookeeper
 
         return await read_zookeeper(cluster, snapshot, query)
 
-    readers: dict[str, Callable[[], Awaitable[Past | None]]] = {
+    readers: dict[str, Callable[[], Awaitable[EventHistory | None]]] = {
         "the metadata log": log,
         "the recording": lambda: asyncio.to_thread(recording),
         "ZooKeeper": znodes,
@@ -60,10 +60,12 @@ async def read_past(
     except asyncio.CancelledError:
         query.cancelled.set()  # The process waits for its worker threads when it exits.
         raise
-    return Past(None, query.since, query.until, notes=tuple(failures))
+    return EventHistory(None, query.since, query.until, notes=tuple(failures))
 
 
-async def with_epoch_hint(past: Past, cluster: LiveCluster[Any], first: ClusterSnapshot) -> Past:
+async def with_epoch_hint(
+    past: EventHistory, cluster: LiveCluster[Any], first: ClusterSnapshot
+) -> EventHistory:
     """Return the hint from leader epochs in place of a past without a source. `first` is the snapshot at its end.
 
     The lookups read from the brokers' disks, so call this only at the user's request.

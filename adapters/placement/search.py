@@ -57,7 +57,7 @@ def lower_fullest(placement: Placement, enough: float, tick: Tick, max_cost: flo
     search = TabuSearch(placement, tick, cost_weight=0, max_cost=max_cost)
     for _ in search:
         caps = caps_at(placement, max(enough, lowest * (1 - _SMALLEST_GAIN)))
-        if lowest > enough and not search.relieve_any(caps):
+        if lowest > enough and not search.relieve_random_broker(caps):
             search.keep()
             lowest = fullest_share(placement)
     return lowest
@@ -91,8 +91,8 @@ def economize(placement: Placement, caps: Caps, tick: Tick) -> bool:
             best = excess, placement.cost
             search.keep()
         is_too_costly = not best[0] and placement.cost > best[1]
-        if is_too_costly or not search.relieve_any(caps):
-            search.take_back_any()
+        if is_too_costly or not search.relieve_random_broker(caps):
+            search.revert_random_move()
     _take_back_needless(placement, caps)
     return not best[0]
 

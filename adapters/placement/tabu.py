@@ -103,14 +103,14 @@ class TabuSearch:
                     best_score = score
         return best
 
-    def relieve_any(self, caps: Caps) -> bool:
+    def relieve_random_broker(self, caps: Caps) -> bool:
         """Relieve one of the brokers that are above their caps. Returns False if there is none."""
         over = [broker for broker, load in self._placement.load.items() if load > caps[broker]]
         if over:
             self.relieve(self._random.choice(over), caps)
         return bool(over)
 
-    def take_back_any(self) -> None:
+    def revert_random_move(self) -> None:
         """Return a new replica to a broker that had it at the start, so that a cheaper move can take its place."""
         placement = self._placement
         recent = list(islice(reversed(placement.arrivals), _REPLICAS_PER_STEP))

@@ -33,7 +33,7 @@ from ktui.adapters.timeline.timeline import Timeline
 class TimelineFeed(ReducerObserver):
     """A reducer observer that forwards changes to the timeline."""
 
-    held: SourceStateStore
+    sources: SourceStateStore
     timeline: Timeline
     _stale: set[SourceName] = field(default_factory=set)
     _config_sources: set[SourceName] = field(default_factory=set)
@@ -84,10 +84,10 @@ class TimelineFeed(ReducerObserver):
 
         `is_fresh` means that the event's source has just reported all of its topics.
         """
-        owner = self.held.topics_owner(self.held.loaded)
+        owner = self.sources.topics_owner(self.sources.loaded)
         if owner is None:
             return
-        now = self.held.views[owner].topics
+        now = self.sources.views[owner].topics
         before, pairs = steps.get(owner, (now, ()))
         previous_owner = self.timeline.topics_source
         is_better = previous_owner is not None and SOURCE_PRIORITY.index(owner) < SOURCE_PRIORITY.index(
@@ -101,7 +101,7 @@ class TimelineFeed(ReducerObserver):
 
     def moves_listed(self, stamp: Stamp) -> None:
         """Notify the timeline that polling has read the list of reassignments."""
-        view = self.held.views.get(SourceName.POLL)
+        view = self.sources.views.get(SourceName.POLL)
         if view is not None:
             self.timeline.reassignments_listed(stamp, view.topics)
 
@@ -110,10 +110,10 @@ class TimelineFeed(ReducerObserver):
 
         `is_fresh` means that the event's source has just reported its brokers.
         """
-        owner = self.held.brokers_owner(mode)
+        owner = self.sources.brokers_owner(mode)
         if owner is not None and (stamp.source in (owner, SourceName.POLL) or not is_fresh):
             self.timeline.brokers_changed(
-                stamp, owner, self.held.brokers_of(owner), is_fresh=is_fresh and owner is stamp.source
+                stamp, owner, self.sources.brokers_of(owner), is_fresh=is_fresh and owner is stamp.source
             )
 
     def source(self, event: SourceState, mode: Mode) -> None:
@@ -121,8 +121,8 @@ class TimelineFeed(ReducerObserver):
         brokers.
         """
         source = event.stamp.source
-        is_stale = self.held.is_stale(source, "topics") and bool(self.held.in_use([source]))
-        view = self.held.views.get(source)
+        is_stale = self.sources.is_stale(source, "topics") and bool(self.sources.in_use([source]))
+        view = self.sources.views.get(source)
         # The end of one failure does not start an outage, even if another remains from before the first load.
         has_changed = not is_stale if source in self._stale else is_stale and event.reason is not None
         if has_changed and view is not None and view.is_complete:
@@ -135,10 +135,10 @@ class TimelineFeed(ReducerObserver):
         self, stamp: Stamp, before: Mapping[str, TopicSettings], reported: Mapping[str, TopicSettings]
     ) -> None:
         """Forward polled topic settings (`reported`), unless a better source already reports config changes."""
-        notes = (fault for fault in self.held.faults.values() if fault.kind is FailureKind.NOT_REFRESHED)
+        notes = (fault for fault in self.sources.faults.values() if fault.kind is FailureKind.NOT_REFRESHED)
         if any(stamp.seen_at - note.since > REFRESH_INTERVAL_S for note in notes):
             return  # A difference from saved values may be days old.
-        owner = self.held.topics_owner(self.held.loaded)
+        owner = self.sources.topics_owner(self.sources.loaded)
         if owner is not None and owner not in self._config_sources:
             for name, settings in reported.items():
                 self.timeline.settings_changed(stamp, name, before.get(name), settings)
@@ -147,7 +147,7 @@ class TimelineFeed(ReducerObserver):
         """Forward a metadata version change reported by brokers, unless the metadata log reports it as a feature."""
         was = before.metadata_version
         now = after.metadata_version
-        owner = self.held.topics_owner(self.held.loaded)
+        owner = self.sources.topics_owner(self.sources.loaded)
         if was and now and was != now and owner not in self._config_sources:
             self.timeline.metadata_version_changed(stamp, was, now)
 

@@ -37,7 +37,7 @@ class Incident:
     id: int
     group: str
     head: IncidentItem | None = None
-    held: list[IncidentItem] = field(default_factory=list)
+    items: list[IncidentItem] = field(default_factory=list)
     counts: Counter[EventKind] = field(default_factory=Counter)
     first_seen_at: float = 0.0
     last_seen_at: float = 0.0
@@ -61,12 +61,12 @@ class Incident:
     is_missing: bool = False
     """Whether the broker was last seen down, although the cluster may only have reported it as fenced."""
 
-    def add(self, held: IncidentItem) -> None:
+    def add(self, item: IncidentItem) -> None:
         """Add a batch of entries, and update the counts and times."""
-        part = held.part
-        if not self.held:
+        part = item.part
+        if not self.items:
             self.first_seen_at = part.stamp.seen_at
-        self.held.append(held)
+        self.items.append(item)
         self.counts.update(part.counts)
         self.byte_count += part.byte_count
         self.size += part.size
@@ -74,35 +74,35 @@ class Incident:
         self.last_seen_at = max(self.last_seen_at, part.stamp.seen_at)
         self.frozen = None
 
-    def remove(self, held: IncidentItem) -> None:
+    def remove(self, item: IncidentItem) -> None:
         """Remove a batch of entries that turned out to belong to another incident."""
-        self.held.remove(held)
-        self.counts.subtract(held.part.counts)
+        self.items.remove(item)
+        self.counts.subtract(item.part.counts)
         self.counts += Counter()
-        self.byte_count -= held.part.byte_count
-        self.size -= held.part.size
+        self.byte_count -= item.part.byte_count
+        self.size -= item.part.size
         self.frozen = None
 
     def drop_details(self) -> int:
         """Drop all entries except the cause, the broker's return and unreported entries. Return the number dropped."""
         retained = [
-            item for item in self.held if item.due is not None or item is self.head or item is self.back
+            item for item in self.items if item.due is not None or item is self.head or item is self.back
         ]
         count = self.size - sum(item.part.size for item in retained)
         if count:
             self.size = self.size - count
-            self.held = retained
+            self.items = retained
             self.byte_count = _INCIDENT_BYTES + sum(item.part.byte_count for item in retained)
             self.dropped += count
             self.frozen = None
         return count
 
-    def cause_for(self, held: IncidentItem) -> EntryCause | None:
+    def cause_for(self, item: IncidentItem) -> EntryCause | None:
         """Return the cause of a batch of entries, or None if it has none or the cause has not been reported yet."""
-        if held is self.head or held is self.back or held.is_own:
+        if item is self.head or item is self.back or item.is_own:
             return None
         head = self.head
-        if held.is_return and self.back is not None:
+        if item.is_return and self.back is not None:
             head = self.back
         return _as_cause(head.part) if head is not None else None
 
@@ -111,7 +111,7 @@ class Incident:
         if self.frozen is None:
             head = self.head.part.entry(0) if self.head is not None else None
             back = self.back.part.entry(0) if self.back is not None else None
-            parts = tuple(item.part for item in self.held)
+            parts = tuple(item.part for item in self.items)
             # Leaders drop a dead broker before its session expires, but its outage has one time on every screen.
             is_outage = head is not None and head.kind in BROKER_DOWN_KINDS
             first = head.at if head is not None and is_outage else min(part.at for part in parts)

@@ -61,9 +61,9 @@ class IncidentStore:
             if self._bytes <= self._limit_bytes:
                 break
             is_last = len(self._incidents) == 1
-            if incident.is_open or is_last or any(item.due is not None for item in incident.held):
+            if incident.is_open or is_last or any(item.due is not None for item in incident.items):
                 self._dropped += incident.drop_details()
-                if incident.held:
+                if incident.items:
                     self.put(incident)
                     continue
             else:

@@ -162,7 +162,7 @@ class IncidentTracker:
     def open(self, entry: TimelineEntry, group: str) -> None:
         """Report an entry as the start of an incident that stays open until `close`."""
         incident = self.add(entry, group)
-        incident.head = incident.held[0]
+        incident.head = incident.items[0]
         incident.is_open = True
         incident.frozen = None
 
@@ -272,7 +272,7 @@ class IncidentTracker:
         for unattributed in dict.fromkeys([*recent, *waiting]):
             if unattributed.is_open or not self.store.contains(unattributed):
                 continue
-            for item in list(unattributed.held):
+            for item in list(unattributed.items):
                 is_caused = (has_left and broker in item.ties.away) or (back and broker in item.ties.back)
                 is_caused = is_caused or (
                     has_left and not item.ties.away and _restores_lost_leaders(incident, item.part)
@@ -285,7 +285,7 @@ class IncidentTracker:
                     unattributed.remove(item)
                     self._add_item(incident, item)
                     adopted.add(id(item))
-            if unattributed.held:
+            if unattributed.items:
                 self.store.put(unattributed)
             else:
                 self.store.remove(unattributed)
@@ -308,7 +308,7 @@ class IncidentTracker:
         for other in self._brokers.values():
             if other is incident or not self.store.contains(other):
                 continue
-            for item in list(other.held):
+            for item in list(other.items):
                 is_recent = _is_within(ATTRIBUTION_WINDOW_S, item.part.stamp.seen_at, at)
                 if item.is_return and broker in item.ties.away and is_recent:
                     item.is_return = False
@@ -454,7 +454,7 @@ class IncidentTracker:
     def _start_moves(self, changes: ChangeBlock) -> None:
         """Report started reassignments, in an incident that stays open until all of them have ended."""
         incident = self._recent_or_new_incident(REASSIGNMENT, changes.stamp.seen_at, MAX_GAP_S)
-        if incident.held and not incident.is_open:
+        if incident.items and not incident.is_open:
             incident = self._latest_by_group[REASSIGNMENT] = self._create_incident(REASSIGNMENT)
         item = IncidentItem(changes)
         incident.head = incident.head or item
@@ -533,5 +533,5 @@ def _restores_lost_leaders(incident: Incident, batch: EntryBatch) -> bool:
         return False
     if not incident.counts[EventKind.LEADER_LOST]:
         return False
-    lost = [item.part.leaderless for item in incident.held if isinstance(item.part, ChangeBlock)]
+    lost = [item.part.leaderless for item in incident.items if isinstance(item.part, ChangeBlock)]
     return all(any(name in names for names in lost) for name in batch.topics)

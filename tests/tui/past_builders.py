@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.past.model import Past, PastSource
+from ktui.adapters.past.model import EventHistory, PastSource
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
 from tests.tui.builders import NOW
 
 ORDERS = topic("orders")
-QUIET = Past(PastSource.METADATA_LOG, NOW - 3600, NOW, unknown=("old values",))
+QUIET = EventHistory(PastSource.METADATA_LOG, NOW - 3600, NOW, unknown=("old values",))
 
 
-def outage(*, heals: bool = True) -> Past:
+def outage(*, heals: bool = True) -> EventHistory:
     """Return a past in which broker 2 was down from ten to five minutes ago."""
     cluster = ScriptedCluster(LOG)
     cluster.now = NOW - 600

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.past.model import Past, PastQuery, PastSource
+from ktui.adapters.past.model import EventHistory, PastQuery, PastSource
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.tui.console.feed import FeedPort
 from ktui.tui.console.recordings import profile_recording_directory
@@ -31,7 +31,7 @@ class PastEvents:
         self, feed: FeedPort, settings: ConsoleSettings, memory: ConsoleMemory, *, is_live: bool
     ) -> None:
         self.is_enabled = is_live and settings.target is not None
-        self.past: Past | None = None
+        self.past: EventHistory | None = None
         self.status = "loading"
         """Why there is no `past`."""
         self._feed = feed
@@ -41,10 +41,10 @@ class PastEvents:
         self._cluster_id: str | None = None
         self._first: ClusterSnapshot | None = None
         """The snapshot at the end of the past, for as long as the hint may need its leader epochs."""
-        self._request: Future[tuple[Past, JoinedPast]] | None = None
+        self._request: Future[tuple[EventHistory, JoinedPast]] | None = None
         self._wants_hint = False
         self._wants_log = False
-        self._log_request: Future[tuple[Past, JoinedPast]] | None = None
+        self._log_request: Future[tuple[EventHistory, JoinedPast]] | None = None
         self.log_failure: str | None = None
         """Why the metadata log could not be read at the user's last request."""
         self._notice: str | None = None
@@ -150,7 +150,7 @@ class PastEvents:
         periods = self._memory.periods
         find_recordings = partial(profile_recording_directory, self._name)
 
-        async def load(cluster: LiveCluster) -> tuple[Past, JoinedPast]:
+        async def load(cluster: LiveCluster) -> tuple[EventHistory, JoinedPast]:
             from ktui.adapters.past.sources import read_past, with_epoch_hint
 
             result = past or await read_past(cluster, current, query, find_recordings)
@@ -166,7 +166,7 @@ class PastEvents:
         history = self._memory.history
         periods = self._memory.periods
 
-        async def load(cluster: LiveCluster) -> tuple[Past, JoinedPast]:
+        async def load(cluster: LiveCluster) -> tuple[EventHistory, JoinedPast]:
             from ktui.adapters.past.from_log import read_log_once
 
             result = await read_log_once(cluster, query)
@@ -174,7 +174,7 @@ class PastEvents:
 
         self._log_request = self._feed.submit(load)
 
-    def _take_log(self, request: Future[tuple[Past, JoinedPast]]) -> bool:
+    def _take_log(self, request: Future[tuple[EventHistory, JoinedPast]]) -> bool:
         self._log_request = None
         self._wants_log = False
         if (error := request.exception()) is not None:
@@ -186,14 +186,14 @@ class PastEvents:
             self._notice = "The earlier events now come from the metadata log."
         return True
 
-    def _take_result(self, request: Future[tuple[Past, JoinedPast]]) -> bool:
+    def _take_result(self, request: Future[tuple[EventHistory, JoinedPast]]) -> bool:
         self._request = None
         if (error := request.exception()) is not None:
             return self._give_up(_reason(error))
         self._use(*request.result())
         return True
 
-    def _use(self, past: Past, joined: JoinedPast) -> None:
+    def _use(self, past: EventHistory, joined: JoinedPast) -> None:
         self.past = past
         self._joined = joined
         self._cached = None

@@ -6,7 +6,7 @@ import json
 from datetime import UTC, datetime
 from typing import Any
 
-from ktui.adapters.past.model import Past
+from ktui.adapters.past.model import EventHistory
 from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
 from ktui.adapters.timeline.kinds import EventKind
 
@@ -48,7 +48,7 @@ def entry_document(entry: TimelineEntry) -> dict[str, Any]:
     return _drop_none(document)
 
 
-def coverage_line(past: Past) -> str:
+def coverage_line(past: EventHistory) -> str:
     """Serialize the source, period and limits of the past as one line of JSON."""
     document = {
         "kind": "coverage",

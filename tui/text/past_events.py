@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.formats import counted
-from ktui.adapters.past.model import Past, PastSource
+from ktui.adapters.past.model import EventHistory, PastSource
 from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, UNCLEAN, EventKind
 from ktui.tui.text.events import entry_subject, event_group_title
@@ -33,7 +33,7 @@ _MAX_SUMMARIZED: Final = 3
 FormatTime = Callable[[float], str]
 
 
-def describe_period(past: Past, format_time: FormatTime) -> str:
+def describe_period(past: EventHistory, format_time: FormatTime) -> str:
     """Name the period and the source. Only a source that would have seen any change says that there was none."""
     period = f"from {format_time(past.begins_at)} to {format_time(past.ends_at)}"
     if past.source is None:
@@ -47,13 +47,13 @@ def describe_period(past: Past, format_time: FormatTime) -> str:
     return f"{finding} {period} ({_SOURCES[past.source]})"
 
 
-def describe_limits(past: Past) -> list[str]:
+def describe_limits(past: EventHistory) -> list[str]:
     """Return the sentences that say what the source cannot show, and why there is no more."""
     unknown = [f"Unknown: {', '.join(past.unknown)}"] if past.unknown else []
     return [_punctuated(safe(text)) for text in (*unknown, *past.notes)]
 
 
-def describe_coverage(past: Past, format_time: FormatTime) -> str:
+def describe_coverage(past: EventHistory, format_time: FormatTime) -> str:
     """Return the period, the source and its limits as one line."""
     period = describe_period(past, format_time)
     return " ".join((_punctuated(period if past.source else f"events are {period}"), *describe_limits(past)))

@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.past import from_epochs
-from ktui.adapters.past.model import Past, SourceUnavailableError
+from ktui.adapters.past.model import EventHistory, SourceUnavailableError
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic
 
@@ -25,7 +25,7 @@ async def hint(
     is_tiered: bool = False,
     version: str = "3.6-IV0",
     has_brokers_first: bool = True,
-) -> Past:
+) -> EventHistory:
     """Read the hour up to 3,600 s. Only partition 1, which broker 2 prefers, can have changed its epoch."""
 
     async def lookup(

@@ -11,7 +11,7 @@ from ktui.adapters.cluster.events import ConfigsChanged
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.metadata_log.window import WindowReader
 from ktui.adapters.past.from_log import read_before
-from ktui.adapters.past.model import Past, PastQuery
+from ktui.adapters.past.model import EventHistory, PastQuery
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.tui.text.events import describe_entry, summarize_event_group
 from ktui.tui.text.past_events import summarize_past
@@ -34,7 +34,7 @@ def quiet_until_recently() -> Controller:
     return controller
 
 
-def summaries(past: Past) -> list[str]:
+def summaries(past: EventHistory) -> list[str]:
     return [summarize_event_group(group) for group in past.groups]
 
 

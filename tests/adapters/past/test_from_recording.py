@@ -7,7 +7,7 @@ import pytest
 from ktui.adapters.cluster.events import ClusterEvent, ClusterIdentified
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.past.from_recording import read_recording
-from ktui.adapters.past.model import Past, PastQuery, SourceUnavailableError
+from ktui.adapters.past.model import EventHistory, PastQuery, SourceUnavailableError
 from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
 from ktui.adapters.recordings.documents import SourceHealth
 from tests.adapters.cluster.histories import BEGAN
@@ -38,7 +38,7 @@ def record(
     studio.file.close()
 
 
-def names(past: Past) -> list[str]:
+def names(past: EventHistory) -> list[str]:
     return [group.entry(0).topic or group.entry(0).kind for group in past.groups]
 
 

@@ -5,7 +5,7 @@ import time
 import pytest
 
 from ktui.adapters.past.from_znodes import read_znodes
-from ktui.adapters.past.model import Past, PastQuery
+from ktui.adapters.past.model import EventHistory, PastQuery
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import SessionState
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
@@ -26,7 +26,7 @@ def dated(**ages_s: tuple[float, float]) -> Tree:
     return tree
 
 
-async def read(tree: Tree) -> Past:
+async def read(tree: Tree) -> EventHistory:
     session = tree.open_session(Ensemble((), ""), ZkConfig(), lambda _: None, lambda _: None)
     session.become(SessionState.CONNECTED)
     return await read_znodes(session, tree.names("/config/topics"), PastQuery(time.time() - 20), 5.0)

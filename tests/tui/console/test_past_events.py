@@ -14,7 +14,7 @@ from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.past import from_log, sources
-from ktui.adapters.past.model import Past, PastSource
+from ktui.adapters.past.model import EventHistory, PastSource
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.kinds import EventKind
@@ -35,16 +35,16 @@ from tests.tui.rate_builders import rates
 @asynccontextmanager
 async def opened(
     monkeypatch: pytest.MonkeyPatch,
-    past: Past,
+    past: EventHistory,
     calls: list[str],
     snapshot: ClusterSnapshot | None = None,
     size: tuple[int, int] = (80, 24),
 ) -> AsyncIterator[Console]:
-    async def read_past(*_: object) -> Past:
+    async def read_past(*_: object) -> EventHistory:
         calls.append("past")
         return past
 
-    async def with_epoch_hint(*_: object) -> Past:
+    async def with_epoch_hint(*_: object) -> EventHistory:
         calls.append("hint")
         return replace(past, source=PastSource.LEADER_EPOCHS, sampled=30)
 
@@ -134,7 +134,7 @@ async def test_snapshot_that_waits_for_the_hint_keeps_no_replica_sizes(
     snapshot = replace(small(), sizes=DiskSizes(1, replicas={1: {"orders": {0: 5}}}))
     kept: list[ClusterSnapshot] = []
 
-    async def with_epoch_hint(past: Past, _: object, first: ClusterSnapshot) -> Past:
+    async def with_epoch_hint(past: EventHistory, _: object, first: ClusterSnapshot) -> EventHistory:
         kept.append(first)
         return past
 
@@ -157,8 +157,8 @@ async def test_compatible_server_without_a_mode_gets_its_past(monkeypatch: pytes
         assert "ktui watch --record DIR" in running.text
 
 
-def serve_log(monkeypatch: pytest.MonkeyPatch, calls: list[str], result: Past | AdapterError) -> None:
-    async def read_log_once(*_: object) -> Past:
+def serve_log(monkeypatch: pytest.MonkeyPatch, calls: list[str], result: EventHistory | AdapterError) -> None:
+    async def read_log_once(*_: object) -> EventHistory:
         calls.append("log")
         if isinstance(result, AdapterError):
             raise result
@@ -262,7 +262,7 @@ def test_outage_that_an_earlier_run_missed_while_it_was_disconnected_is_listed()
     assert join_past((), [(NOW - 900, NOW - 100)], past).added == past.groups
 
 
-def short_outages(*brokers: int) -> Past:
+def short_outages(*brokers: int) -> EventHistory:
     """Return a past in which these brokers were down in turn, each for 10 seconds of a minute."""
     cluster = ScriptedCluster(LOG)
     cluster.now = NOW - 600

@@ -9,7 +9,7 @@ from itertools import islice
 from typing import Final, Protocol
 
 from ktui.adapters.parsing.timestamps import iso_utc
-from ktui.adapters.past.model import Past
+from ktui.adapters.past.model import EventHistory
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.milestones import Milestone, with_milestones
@@ -117,7 +117,7 @@ def format_group(group: EventGroup, *, is_coloured: bool) -> str:
     return f"{iso_utc(round(group.started_at * 1000))}{time_mark(group)} {text}"
 
 
-def past_json_lines(past: Past) -> Iterator[str]:
+def past_json_lines(past: EventHistory) -> Iterator[str]:
     """Yield the coverage, and then each change in the order of time, with causes before their effects."""
     yield coverage_line(past)
     groups = renumbered(past.groups, first_id=1, first_seq=1)
@@ -125,7 +125,7 @@ def past_json_lines(past: Past) -> Iterator[str]:
         yield from map(entry_line, map(part.entry, range(part.size)))
 
 
-def past_text_lines(past: Past) -> Iterator[str]:
+def past_text_lines(past: EventHistory) -> Iterator[str]:
     """Yield the coverage, and then each event group."""
     yield describe_coverage(past, lambda at: iso_utc(round(at * 1000)))
     is_coloured = supports_colour()

@@ -9,7 +9,7 @@ from itertools import dropwhile, filterfalse
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.past.model import Past
+from ktui.adapters.past.model import EventHistory
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot, unfinished
 from ktui.adapters.timeline.incident import with_sequence
@@ -68,7 +68,7 @@ def join_runs(runs: Sequence[Run], until: float) -> tuple[EventGroup, ...]:
     return _numbered(groups)
 
 
-def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: Past) -> JoinedPast:
+def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: EventHistory) -> JoinedPast:
     """Return the history with the changes of the past that no earlier run has saved."""
     known = _change_times(history)
     moved_at = max((group.last_at for group in history if EventKind.LEADER_MOVED in group.counts), default=0)

@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.parsing.timestamps import iso_utc
-from ktui.adapters.past.model import Past, PastSource
+from ktui.adapters.past.model import EventHistory, PastSource
 from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter, past_text_lines
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, without
@@ -114,5 +114,5 @@ async def test_election_after_a_brokers_return_gets_a_line_of_its_own() -> None:
     await write_until(printer.write, output, 2)
     election = f"{iso_utc(round(scripted.now * 1000))}≈ leader election: 2 leaders moved to broker 2"
     assert output.lines[1:] == [election]
-    past = Past(PastSource.RECORDING, START, scripted.now, scripted.event_groups)
+    past = EventHistory(PastSource.RECORDING, START, scripted.now, scripted.event_groups)
     assert list(past_text_lines(past))[1:] == output.lines
