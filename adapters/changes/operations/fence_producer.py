@@ -338,7 +338,8 @@ async def _find_transaction(
     for broker, error in results.items():
         if not (isinstance(error, RequestError) and error.code == ErrorCode.NOT_COORDINATOR):
             text = f"{prefix}: broker {broker} may be its coordinator, but did not report it: {error}"
-            raise with_outcome(NoResponseError(text).with_cause(error.cause))
+            cause = error.cause if isinstance(error, AdapterError) else None
+            raise with_outcome(NoResponseError(text).with_cause(cause))
     text = f"{prefix}: no such transactional ID exists, or its coordinator is down or has just moved."
     raise kafka_error(code, text)
 
