@@ -18,9 +18,9 @@ from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.actions.commands import BY_NAME, how_to_run
-from ktui.tui.profiles.older_command_names import OLDER_NAMES
 from ktui.tui.profiles.config import Config, normalize_key_name, read_config
 from ktui.tui.profiles.connection import profile_connection_config
+from ktui.tui.profiles.older_command_names import OLDER_NAMES
 from ktui.tui.profiles.profile import Profile
 
 

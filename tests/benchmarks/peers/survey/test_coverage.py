@@ -18,9 +18,7 @@ def test_every_command_has_a_row_or_a_reason():
 
 
 def test_every_screen_has_a_row_or_a_reason():
-    assert set(SCREENS) - console.UNTIMED <= {
-        step.name for step in console.steps(SIZES["small"])
-    }
+    assert set(SCREENS) - console.UNTIMED <= {step.name for step in console.steps(SIZES["small"])}
 
 
 def test_check_notices_a_missing_or_repeated_order():
