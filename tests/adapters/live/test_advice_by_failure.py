@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import socket
 import ssl
+from pathlib import Path
 
 import pytest
 from aiokafka import errors as kafka_errors
@@ -29,8 +30,8 @@ from ktui.adapters.tunnels.command import CommandTunnel
 from ktui.adapters.tunnels.proxies import SocksProxy
 from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.adapters.zookeeper.connection.attempts import ConnectAttempts
-from tests.adapters.authentication.test_certificate_validity import CLIENT
 
+CLIENT = Path(__file__).parents[2] / "support" / "certificates" / "client.pem"
 ADDRESS = Address("b", 9093)
 PLAIN = Security()
 TLS = Security(SecurityProtocol.SSL)
@@ -84,7 +85,8 @@ BROKER_FAILURES = [
     (EOFError(), PROTOCOL, TLS, "other", "set a client certificate"),
     (EOFError(), PROTOCOL, MUTUAL_TLS, "other", "renew the certificate"),
     (OSError(errno.EIO, "I/O error"), HANDSHAKE, TLS, "other", "use a TLS port"),
-    (UnexpectedBytesError(b"\x15\x03\x03\x00"), PROTOCOL, PLAIN, "tls-required", "set security.protocol to SSL or SASL"),
+    (UnexpectedBytesError(b"\x15\x03\x03\x00"), PROTOCOL, PLAIN, "tls-required",
+     "set security.protocol to SSL or SASL_SSL"),
     (UnexpectedBytesError(b"HTTP/1.1"), PROTOCOL, PLAIN, "other", "check security.protocol, and that this port"),
     (OSError(errno.EMFILE, "Too many open files"), CONNECT, PLAIN, "open-files", "raise this machine's limit"),
     (kafka_errors.UnsupportedSaslMechanismError(), LOGIN, SASL, "sasl", "set sasl.mechanism to one of"),
