@@ -57,7 +57,7 @@ HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
 FIRST_ROW_MODULES = 515
 PRELOADED_MODULES = 1_030
-COMMAND_MODULES = {"topic list": 310, "topic describe orders": 334, "group list": 344, "status": 350}
+COMMAND_MODULES = {"topic list": 310, "topic describe orders": 334, "group list": 345, "status": 351}
 
 
 def count_own(loaded: Iterable[str]) -> int:

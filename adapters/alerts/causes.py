@@ -24,9 +24,10 @@ from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.groups.activity.progress import COMMIT_GRACE_S
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.consumed import as_consumed
-from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, FAR_BEHIND_S, has_age
+from ktui.adapters.groups.health import FAR_BEHIND_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.stall_policy import ALERTS
 from ktui.adapters.groups.verdict import has_finished_run
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind, Severity, problem_key
@@ -388,7 +389,7 @@ def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) ->
     if detail.standby_of is not None or has_finished_run(detail):
         return True
     detail = as_consumed(detail)
-    has_watched = watched_s >= DEFAULT_STALL_TIMEOUT_S + _MARGIN_S
+    has_watched = watched_s >= ALERTS.default_timeout_s + _MARGIN_S
     # Records from before the watcher started have only their producer's timestamp, which may be too recent.
     is_dated = has_age(detail) and (has_watched or 2 * (detail.behind_s or 0.0) <= watched_s)
     if detail.status is LagStatus.OK:

@@ -9,21 +9,10 @@ from typing import Final
 
 from ktui.adapters.groups.consumed import as_consumed
 from ktui.adapters.groups.model import PAST_STEP_S, GroupDetail, GroupPartition, LagStatus, Stall
+from ktui.adapters.groups.stall_policy import ALERTS, MIN_OBSERVED_STALL_S
 
 FAR_BEHIND_S: Final = 300.0
 """The time lag at which a group counts as far behind."""
-MIN_STALL_TIMEOUT_S: Final = 60.0
-"""The shortest stall that counts as stuck.
-
-A dead member is detected after 45 s, and its replacement needs a little longer to commit.
-"""
-DEFAULT_STALL_TIMEOUT_S: Final = 300.0
-"""The stall timeout for a group with an unknown commit interval. Its unread records must be this old."""
-_MIN_OBSERVED_STALL_S: Final = 75.0
-"""The time for which a group with an unknown commit interval must also be observed to stall.
-
-It may be far behind and commit only once a minute.
-"""
 MEMBER_RESTART_S: Final = 600.0
 """The time within which failed members are expected to be restarted."""
 INACTIVE_S: Final = 3600.0
@@ -37,10 +26,6 @@ This is Kafka's default for `offsets.retention.minutes`.
 """
 CHURN_STALL_TIMEOUT_S: Final = 240.0
 """The time that a deployment may take: to commit again while members come and go, and then to show a trend."""
-_PAUSE_FACTOR: Final = 2.0
-"""The multiple of its usual commit interval for which a group may stall."""
-_PAUSE_DECAY: Final = 0.8
-"""The factor by which a long commit interval decays after each shorter one."""
 _SLOW_MARGIN_S: Final = 15.0
 """The extra pause beyond the usual one after which a group may be stuck rather than slow."""
 _OBSERVED_FRACTION: Final = 0.8
@@ -150,7 +135,7 @@ def is_still_committed(part: GroupPartition) -> bool:
     stall = part.stall
     if stall is None:
         return True
-    return stall.is_whole and stall.for_s < max(FAR_BEHIND_S, _PAUSE_FACTOR * (stall.paused_s or 0.0))
+    return stall.is_whole and stall.for_s < max(FAR_BEHIND_S, ALERTS.pause_factor * (stall.paused_s or 0.0))
 
 
 def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: float | None = None) -> bool:
@@ -164,7 +149,7 @@ def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: fl
         return False
     steady_s = 0.0 if detail.steady_since is None else now - detail.steady_since
     timeout_s = _stall_timeout_s(stall, part.status)
-    required_s = min(timeout_s, _MIN_OBSERVED_STALL_S) if stall.paused_s is None else timeout_s
+    required_s = min(timeout_s, MIN_OBSERVED_STALL_S) if stall.paused_s is None else timeout_s
     if watched_s is not None:
         required_s = min(required_s, _OBSERVED_FRACTION * watched_s)
     return min(stall.for_s, steady_s) >= required_s or stall.for_s >= max(CHURN_STALL_TIMEOUT_S, timeout_s)
@@ -187,19 +172,9 @@ def _exceeds_stall_timeout(stall: Stall, status: LagStatus | None, time_lag_s: f
 
 def _stall_timeout_s(stall: Stall, status: LagStatus | None) -> float:
     """Return how long a partition may stall, given its usual commit interval and its status."""
-    if stall.paused_s is None:
-        return _MIN_OBSERVED_STALL_S if status in _BLOCKED_STATUSES else DEFAULT_STALL_TIMEOUT_S
-    return max(MIN_STALL_TIMEOUT_S, _PAUSE_FACTOR * stall.paused_s)
-
-
-def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
-    """Return the usual commit interval, updated with one more observed pause.
-
-    Growth is capped, so that a group that was stuck once is not given that much time again.
-    """
-    if usual_s is None:
-        return min(paused_s, DEFAULT_STALL_TIMEOUT_S)
-    return max(min(paused_s, max(MIN_STALL_TIMEOUT_S, _PAUSE_FACTOR * usual_s)), _PAUSE_DECAY * usual_s)
+    if stall.paused_s is None and status in _BLOCKED_STATUSES:
+        return MIN_OBSERVED_STALL_S
+    return ALERTS.timeout_s(stall.paused_s)
 
 
 def is_catching_up(detail: GroupDetail) -> bool:

@@ -21,7 +21,6 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
 from ktui.adapters.groups.activity.progress import Interruptions, Progress
-from ktui.adapters.groups.activity.skips import Offsets, count_skipped, usual_step
 from ktui.adapters.groups.health import FAR_BEHIND_S, adjust_status
 from ktui.adapters.groups.model import (
     CLOCK_SKEW_S,
@@ -148,7 +147,6 @@ class LagSeries:
         "_rested_ms",
         "_seen_end",
         "_seen_ms",
-        "_step",
         "_was_at_end",
         "_watched_at",
         "first_unread",
@@ -169,8 +167,6 @@ class LagSeries:
         """Whether the latest commit left records that the sample before it already had."""
         self.is_late = False
         """Whether the latest time lag was too high for the time between two commits."""
-        self._step = 0.0
-        """The number of records by which a commit usually advances, or 0 if unknown."""
         self.share_start: int | None = None
         """The latest start offset of a share group, whose samples hold its position instead."""
         self._was_at_end = False
@@ -279,15 +275,20 @@ class LagSeries:
             return 0
         progress = self._progress
         skipped = 0
-        if self.is_late and self._step and sample.start is not None and sample.start > committed:
+        if (
+            self.is_late
+            and sample.start is not None
+            and sample.start > committed
+            and (jump := progress.jump(sample.at, committed, sample.committed))
+        ):
             was_interrupted = progress.is_interrupted or sample.at - progress.sampled_at > 2 * WINDOW_S
             # Offsets that move in a group that has stopped were reset on purpose.
             if not progress.interruptions.is_empty if was_interrupted else self.has_backlog:
-                before = Offsets(start, committed, end)
-                after = Offsets(sample.start, sample.committed, sample.end)
-                skipped = count_skipped(before, after, self._step, was_interrupted=was_interrupted)
+                # After an interruption, it may have raced through the records just before they were deleted.
+                has_reset = not was_interrupted and jump.is_reset(sample.start, end)
+                skipped = jump.skipped(sample.start if has_reset else start)
         if not skipped:
-            self._step = usual_step(self._step, sample.committed - committed)
+            progress.note_step(sample.committed - committed)
         return skipped
 
     def set_commit_pattern(self, offset: int, moved_at: float, paused_s: float | None) -> None:

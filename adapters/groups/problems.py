@@ -26,10 +26,8 @@ from ktui.adapters.groups.activity.skips import is_purged
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.consumed import as_consumed, consumed_partitions, other_partitions
 from ktui.adapters.groups.health import (
-    DEFAULT_STALL_TIMEOUT_S,
     FAR_BEHIND_S,
     INACTIVE_S,
-    MIN_STALL_TIMEOUT_S,
     RECENT_S,
     appears_healthy,
     has_age,
@@ -42,6 +40,7 @@ from ktui.adapters.groups.health import (
 from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.groups.stall_policy import ALERTS
 from ktui.adapters.groups.verdict import GroupProgress, absent_s, is_disposable, is_expected_back, judge
 from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.problems.model import (
@@ -60,7 +59,7 @@ _CAUSE_WINDOW_S: Final = 90.0
 _MAX_CHECKED_PARTITIONS: Final = 20
 """The maximum number of a group's partitions whose brokers are checked as possible causes."""
 _MAX_NAMED_PARTITIONS: Final = 3
-_MAX_LOG_WAIT_S: Final = 2 * DEFAULT_STALL_TIMEOUT_S
+_MAX_LOG_WAIT_S: Final = 2 * ALERTS.default_timeout_s
 """The stall after which a group is judged without its commit log."""
 
 type Connectors = Mapping[str, tuple[str, ...]]
@@ -164,7 +163,7 @@ def _awaits_commit(detail: GroupDetail) -> bool:
     activity = detail.activity
     if not activity.awaits_commit or activity.stuck or activity.restarted or not is_far_behind(detail):
         return False
-    return (detail.read_at or 0.0) - (detail.steady_since or 0.0) < MIN_STALL_TIMEOUT_S
+    return (detail.read_at or 0.0) - (detail.steady_since or 0.0) < ALERTS.min_timeout_s
 
 
 def _awaits_commit_log(detail: GroupDetail, view: GroupsSnapshot) -> bool:
@@ -199,7 +198,7 @@ def assess_group(
     if has_stopped:
         # One sample cannot tell a dead job from one that works through a backlog without joining.
         is_certain = watched_s is not None or any(
-            part.stall and part.stall.for_s >= MIN_STALL_TIMEOUT_S for part in parts
+            part.stall and part.stall.for_s >= ALERTS.min_timeout_s for part in parts
         )
         if is_expected_back(detail) or (must_run and is_certain):
             found.append(_no_consumers_problem(detail, parts))

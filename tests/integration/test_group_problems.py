@@ -34,8 +34,8 @@ def short_periods(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(poller, name, 0.5)
     for name in ("MIN_WINDOW_S", "NORMAL_TIME_LAG_S"):
         monkeypatch.setattr(lag, name, QUICK_S)
-    for name in ("MIN_STALL_TIMEOUT_S", "DEFAULT_STALL_TIMEOUT_S"):
-        monkeypatch.setattr(health, name, 2 * QUICK_S)
+    policy = health.ALERTS._replace(min_timeout_s=2 * QUICK_S, default_timeout_s=2 * QUICK_S)
+    monkeypatch.setattr(health, "ALERTS", policy)
 
 
 @pytest.mark.usefixtures("short_periods")

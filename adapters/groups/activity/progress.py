@@ -1,4 +1,7 @@
-"""Times the commits and stalls of a group's partitions. Times are `time.monotonic()` values."""
+"""The commit history of a partition, from which its usual pause, its stalls and its jumps are derived.
+
+Times are on the owner's clock: `time.monotonic()` in the ledger, and `time.time()` in `group why`.
+"""
 
 from __future__ import annotations
 
@@ -7,18 +10,17 @@ from dataclasses import dataclass
 from math import inf
 from typing import Final
 
-from ktui.adapters.groups.health import (
-    CHURN_STALL_TIMEOUT_S,
-    FAR_BEHIND_S,
-    MIN_STALL_TIMEOUT_S,
-    usual_pause_s,
-)
+from ktui.adapters.groups.activity.skips import JUMP_FACTOR, Jump
+from ktui.adapters.groups.health import CHURN_STALL_TIMEOUT_S, FAR_BEHIND_S
 from ktui.adapters.groups.model import Member, Stall
+from ktui.adapters.groups.stall_policy import ALERTS, MAX_ASSUMED_PAUSE_S, stall_start
 
 REPEATS: Final = 3
 """The number of returns or commits that makes a pattern. Two can be a deployment or a reset, and its rollback."""
 COMMIT_GRACE_S: Final = 90.0
 """The delay of a commit that a restart explains: a killed member's session of 45 s, and as long again."""
+_PAUSE_DECAY: Final = 0.8
+"""The factor by which a long usual pause decays after each shorter one."""
 
 
 @dataclass(slots=True)
@@ -55,7 +57,7 @@ class Interruptions:
 
     def note_resumption(self, at: float) -> None:
         """Record a commit that ends an interruption. Partitions that resume together count once."""
-        if at - self.resumed_at > MIN_STALL_TIMEOUT_S:
+        if at - self.resumed_at > ALERTS.min_timeout_s:
             self.resumed_at = at
             self.resumptions += 1
 
@@ -73,7 +75,7 @@ class Interruptions:
 
 @dataclass(slots=True)
 class Progress:
-    """The commit timing of one partition of one group."""
+    """The commit history of one partition of one group, summarized so that its size is constant."""
 
     interruptions: Interruptions
     offset: int | None = None
@@ -92,6 +94,8 @@ class Progress:
     """The latest times at which the offset moved between two polls, oldest first."""
     is_inherited: bool = False
     """Whether the current pause began before the first sample."""
+    step: float = 0.0
+    """The number of records by which a commit usually advances, or 0 if unknown."""
 
     def observe(self, at: float, offset: int, *, had_work: bool) -> None:
         """Record a sample. `had_work` says whether records have been waiting since the previous one."""
@@ -115,6 +119,7 @@ class Progress:
     def bridge_gap(self, at: float, offset: int) -> None:
         """Prepare for the first sample after an eviction or a restart. Only a stall continues across a long gap."""
         self.moves = ()
+        self.step = 0.0
         is_same_stall = offset == self.offset and self.waiting_since < self.sampled_at
         if at - self.sampled_at >= FAR_BEHIND_S and not is_same_stall:
             self.offset = self.pause_s = None
@@ -130,6 +135,15 @@ class Progress:
     def note_move(self, at: float) -> None:
         self.moves = (*self.moves, at)[-REPEATS:] if self.interruptions.is_empty else (at,)
 
+    def note_step(self, records: int) -> None:
+        """Update the usual step with a commit that advanced by this many records."""
+        self.step = max(records, (self.step + records) / 2)
+
+    def jump(self, at: float, before: int, after: int) -> Jump | None:
+        """Return a commit as a jump if it advanced by far more than usual. Call this before `note_step`."""
+        is_jump = self.step and after - before > JUMP_FACTOR * self.step
+        return Jump(at, before, after, self.step) if is_jump else None
+
     @property
     def observed_pause_s(self) -> float:
         """Return the current pause, without the time before the members returned, which is no commit interval."""
@@ -138,14 +152,14 @@ class Progress:
     @property
     def is_interrupted(self) -> bool:
         """Return whether the current pause is a stall or includes a restart."""
-        is_stall = self.observed_pause_s > max(MIN_STALL_TIMEOUT_S, 2 * (self.pause_s or 0.0))
+        is_stall = self.observed_pause_s > ALERTS.timeout_s(self.pause_s or 0.0)
         return is_stall or self.interruptions.returns_after(self.waiting_since) > 0
 
     @property
     def outlasts_restart(self) -> bool:
         """Return whether the current pause is too long for a killed member whose session has yet to expire."""
         return self.observed_pause_s >= COMMIT_GRACE_S + (
-            MIN_STALL_TIMEOUT_S if self.pause_s is None else self.pause_s
+            ALERTS.min_timeout_s if self.pause_s is None else self.pause_s
         )
 
     def _end_pause(self, at: float, *, is_rewind: bool) -> None:
@@ -155,7 +169,7 @@ class Progress:
             self.interruptions.resumptions = 0
         # A pause whose start was missed is still a lower bound.
         if self.is_whole or (self.pause_s is not None and self.observed_pause_s > self.pause_s):
-            self.pause_s = usual_pause_s(self.pause_s, self.observed_pause_s)
+            self.pause_s = _usual_pause_s(self.pause_s, self.observed_pause_s)
 
     def learn(self, committed_at: float, pause_s: float | None) -> None:
         """Adopt the time of the last commit from the commit log, and the usual pause if none was observed."""
@@ -168,7 +182,7 @@ class Progress:
         """Return the time of the last commit or of the first unread record, whichever is later."""
         if self.committed_at is None or time_lag_s is None:
             return self.waiting_since
-        return min(self.waiting_since, max(self.committed_at, self.sampled_at - time_lag_s))
+        return stall_start(self.waiting_since, self.committed_at, self.sampled_at - time_lag_s)
 
     def stall(self, time_lag_s: float | None) -> Stall | None:
         """Return the current stall. It restarts once when members return, unless they are stuck or crashing."""
@@ -185,6 +199,16 @@ class Progress:
         if since >= self.sampled_at:
             return None
         return Stall(self.sampled_at - since, self.pause_s, self.is_whole or self.committed_at is not None)
+
+
+def _usual_pause_s(usual_s: float | None, paused_s: float) -> float:
+    """Return the usual pause, updated with one more observed pause.
+
+    Growth is capped, so that a group that was stuck once is not given that much time again.
+    """
+    if usual_s is None:
+        return min(paused_s, MAX_ASSUMED_PAUSE_S)
+    return max(min(paused_s, ALERTS.timeout_s(usual_s)), _PAUSE_DECAY * usual_s)
 
 
 def _denser(observed: tuple[float, ...], logged: tuple[float, ...]) -> tuple[float, ...]:

@@ -1,6 +1,7 @@
 """Detects that a running consumer has skipped deleted records.
 
-Its offset is below the log start for seconds at most, because it resets its position and commits again.
+Its offset is below the log start for seconds at most, because it resets its position and commits again. A later log
+start does not show when records were deleted, so a jump over deleted offsets alone proves no loss.
 """
 
 from __future__ import annotations
@@ -13,30 +14,29 @@ JUMP_FACTOR: Final = 3
 """A commit that advances by more than this many usual commits has not processed the records in between."""
 
 
-class Offsets(NamedTuple):
-    """One sample of a partition. An unknown log start is negative."""
+class Jump(NamedTuple):
+    """A commit that advanced by far more than the usual `step`."""
 
-    start: int
-    committed: int
-    end: int
+    at: float
+    before: int
+    after: int
+    step: float
 
+    def deleted(self, start: int) -> int:
+        """Return how many of the offsets that the commit passed are before this log start."""
+        return max(0, min(start, self.after) - self.before)
 
-def usual_step(usual: float, step: int) -> float:
-    """Return the number of records by which a commit usually advances, updated with one more commit."""
-    return max(step, (usual + step) / 2)
+    def skipped(self, start: int) -> int:
+        """Return the least number of records that were skipped, if the log began at `start` before the commit."""
+        deleted = self.deleted(start)
+        return round(deleted - self.step) if deleted > JUMP_FACTOR * self.step else 0
 
+    def is_reset(self, start: int, end: int) -> bool:
+        """Return whether the commit landed at either end of the log, as it does after `auto.offset.reset`.
 
-def count_skipped(before: Offsets, after: Offsets, step: float, *, was_interrupted: bool) -> int:
-    """Return the least number of records that a lagging consumer skipped. Its commits usually advance by `step`."""
-    reach = JUMP_FACTOR * max(step, 1)
-    # A consumer resets to either end of the log. A client that purges what it has read leaves the start at its commit.
-    has_reset = after.start < after.committed and (
-        after.committed - after.start <= reach or after.committed >= before.end
-    )
-    # After an interruption, it may have raced through the records just before they were deleted.
-    start = after.start if has_reset and not was_interrupted else before.start
-    jump = min(start, after.committed) - before.committed
-    return round(jump - step) if jump > reach else 0
+        A client that purges what it has read leaves the start at its commit instead.
+        """
+        return start < self.after and (self.after - start <= JUMP_FACTOR * self.step or self.after >= end)
 
 
 def is_purged(topic: str) -> bool:

@@ -6,30 +6,20 @@ from bisect import bisect_right
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
-from itertools import pairwise
 from math import inf
-from statistics import median
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.groups.causes.jumps import Jump
+from ktui.adapters.groups.activity.skips import Jump
 from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Committed, Member
+from ktui.adapters.groups.stall_policy import diagnosis_timeout_s, stall_start
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 
-RECENT_COMMITS: Final = 20
-"""The number of recent commits from which a group's commit pattern is derived."""
 MIN_COMMITS: Final = 3
 """The minimum number of commits that shows how often a group commits."""
-DEFAULT_STALL_TIMEOUT_S: Final = 30.0
-"""The time that a group may take for one batch while its commit interval is unknown."""
-MIN_STALL_TIMEOUT_S: Final = 10.0
-"""The shortest stall timeout. Clients commit every 5 s by default."""
-MAX_STALL_TIMEOUT_S: Final = 600.0
-_PAUSE_FACTOR: Final = 3.0
-"""The multiple of the usual commit interval that counts as a stall, so that one slow batch does not."""
 DEFAULT_SESSION_TIMEOUT_S: Final = 45.0
 """Kafka's default session timeout, which is assumed when a member's own is unknown."""
-_USUAL_PAUSE_S: Final = 5.0
+_AUTO_COMMIT_INTERVAL_S: Final = 5.0
 _DETECTION_DELAY_S: Final = 1.0
 _MIN_EXPIRY_MARGIN_S: Final = 3.0
 """A busy coordinator expires a session late, and until then a dead member looks stuck on a record."""
@@ -139,6 +129,15 @@ class PartitionFacts:
     """The lag that the coordinator reports for a share group, whose committed offset trails its acknowledgements."""
     jump: Jump | None = None
     """A recent commit that jumped over offsets that are deleted now."""
+    is_jump_ordinary: bool = False
+    """Whether it passed only a few records, soon after the previous commit, as healthy consumers often do."""
+    usual_pause_s: float | None = None
+    is_pause_tentative: bool = False
+    """Whether the usual pause rests on a single pause."""
+    usual_step: int = 0
+    """The usual number of records per commit, or 0 if unknown."""
+    waiting_since: float = inf
+    """The time since which every poll has shown this committed offset, and lag."""
 
     @property
     def key(self) -> TopicPartition:
@@ -168,43 +167,27 @@ class PartitionFacts:
         end = self.end or 0
         return self.committed - start < NEAR_START * (end - start)
 
-    @cached_property
-    def usual_pause_s(self) -> float | None:
-        """Return the median interval between recent commits, or None if too few were seen."""
-        newest = self.moves[-RECENT_COMMITS:]
-        if len(newest) < MIN_COMMITS:
-            return None
-        return median(after.at - before.at for before, after in pairwise(newest))
-
     @property
-    def usual_step(self) -> int:
-        """Return the median number of records per recent commit, or 0 if unknown."""
-        newest = self.moves[-RECENT_COMMITS:]
-        return (
-            round(median(after.offset - before.offset for before, after in pairwise(newest)))
-            if newest[1:]
-            else 0
-        )
+    def is_pause_known(self) -> bool:
+        return self.usual_pause_s is not None and not self.is_pause_tentative
 
     @property
     def stall_timeout_s(self) -> float:
-        """Return how long the partition may stall before that is significant.
+        """Return how long the partition may stall before that is significant."""
+        return diagnosis_timeout_s(self.usual_pause_s, self.eviction_s)
 
-        Its member may need this long for a batch, or may have died without being detected yet.
-        """
-        pause = self.usual_pause_s
-        if pause is None:
-            # One pause is not a pattern, but it shows that the group may take that long.
-            one_pause = self.moves[-1].at - self.moves[0].at if self.moves else 0.0
-            reads_s = max(DEFAULT_STALL_TIMEOUT_S, _PAUSE_FACTOR * one_pause)
-        else:
-            reads_s = max(MIN_STALL_TIMEOUT_S, _PAUSE_FACTOR * pause)
-        reads_s = min(MAX_STALL_TIMEOUT_S, reads_s)
+    @property
+    def session_s(self) -> float:
+        """Return the session timeout of the partition's member."""
+        return (self.owner and self.owner.session_s) or DEFAULT_SESSION_TIMEOUT_S
+
+    @property
+    def eviction_s(self) -> float:
+        """Return how long a stall can last before the coordinator removes a dead member, or 0 without a member."""
         if self.owner is None:
-            return reads_s
-        session_s = DEFAULT_SESSION_TIMEOUT_S if self.owner.session_s is None else self.owner.session_s
-        margin_s = (_USUAL_PAUSE_S if pause is None else pause) + _DETECTION_DELAY_S
-        return max(reads_s, session_s + max(margin_s, _MIN_EXPIRY_MARGIN_S))
+            return 0.0
+        pause_s = _AUTO_COMMIT_INTERVAL_S if self.usual_pause_s is None else self.usual_pause_s
+        return self.session_s + max(pause_s + _DETECTION_DELAY_S, _MIN_EXPIRY_MARGIN_S)
 
     @property
     def moved_at(self) -> float:
@@ -215,10 +198,12 @@ class PartitionFacts:
         """Return the time since which a readable record has been waiting without a commit, or None if there is none."""
         if self.unread is None or not self.lag:
             return None
-        written_at = self.unread.at or 0.0
-        if self.is_dated_ahead(now):
-            written_at = next((end.at for end in self.ends if end.offset > self.unread.offset), now)
-        return min(now, max(self.moved_at, written_at))
+        after = bisect_right(self.ends, self.unread.offset, key=lambda end: end.offset)
+        seen_at = self.ends[after].at if after < len(self.ends) else now
+        written_at = seen_at if self.is_dated_ahead(now) else self.unread.at or 0.0
+        # Until the record was seen, only transaction markers may have been waiting.
+        waiting_since = min(now, max(self.waiting_since, seen_at))
+        return stall_start(waiting_since, self.moved_at, written_at)
 
     def is_dated_ahead(self, now: float) -> bool:
         """Return whether the first unread record has a timestamp in the future, which says nothing about its age."""

@@ -48,6 +48,8 @@ class StuckRecordEvidence:
     """Whether the consumers that were stuck are gone."""
     may_have_hung: bool = False
     """Whether they stopped on several partitions at once, which one bad record in each is unlikely to explain."""
+    open_session_s: float | None = None
+    """The member's session timeout, set only if the member could have died without being removed yet."""
 
 
 @frozen

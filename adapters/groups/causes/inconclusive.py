@@ -11,10 +11,11 @@ from ktui.adapters.groups.causes.churn import flapping_members, may_be_flapping
 from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.causes.rules import REBALANCE_S, may_end_soon
 from ktui.adapters.groups.causes.stalls import (
-    USUAL_PAUSE_S,
+    LONG_PAUSE_S,
     has_paused,
     is_busy_elsewhere,
     is_stalled,
+    may_only_seem_busy,
     partitions_by_member,
     uses_manual_assignment,
 )
@@ -38,10 +39,13 @@ _CHURN_WINDOW_S: Final = 8.0
 
 
 def with_known_stalls(facts: GroupFacts, watched: GroupDetail | None) -> GroupFacts:
-    """Return the facts with partitions marked as fully observed if `watched` shows them stalled at the same offset."""
+    """Return the facts with partitions marked as fully observed if `watched` shows them stalled at the same offset.
+
+    They also adopt a shorter usual pause. The commit log does not show the time in which no records were waiting.
+    """
     seen = () if watched is None else watched.partitions or ()
     stuck, blocked = (
-        {((part.topic, part.index), part.committed) for part in seen if part.status is status}
+        {((part.topic, part.index), part.committed): part.stall for part in seen if part.status is status}
         for status in (LagStatus.STALLED, LagStatus.OPEN_TRANSACTION)
     )
 
@@ -49,7 +53,12 @@ def with_known_stalls(facts: GroupFacts, watched: GroupDetail | None) -> GroupFa
         position = (part.key, part.committed)
         if position in blocked:
             return replace(part, held_s=inf)
-        return replace(part, watched_s=inf) if position in stuck else part
+        if position not in stuck:
+            return part
+        stall = stuck[position]
+        pauses = (part.usual_pause_s, None if stall is None else stall.paused_s)
+        pause_s = min((each for each in pauses if each is not None), default=None)
+        return replace(part, watched_s=inf, usual_pause_s=pause_s)
 
     return replace(facts, partitions=tuple(map(observed, facts.partitions))) if stuck or blocked else facts
 
@@ -83,7 +92,7 @@ def is_inconclusive(facts: GroupFacts) -> bool:
 
 def _may_be_stalled(facts: GroupFacts, parts: Sequence[PartitionFacts]) -> bool:
     """Return whether one of a member's partitions has paused without a confirmed stall, and the member is not
-    busy elsewhere.
+    certainly busy elsewhere.
     """
     now = facts.now
     paused = [
@@ -93,7 +102,7 @@ def _may_be_stalled(facts: GroupFacts, parts: Sequence[PartitionFacts]) -> bool:
         and not is_stalled(part, now)
         and (has_paused(part, now) or not part.moves)
     ]
-    return bool(paused) and not is_busy_elsewhere(parts, paused, now)
+    return (bool(paused) and not is_busy_elsewhere(parts, paused, now)) or may_only_seem_busy(parts, now)
 
 
 def _may_fall_behind(parts: Sequence[PartitionFacts], now: float) -> bool:
@@ -106,5 +115,5 @@ def _may_fall_behind(parts: Sequence[PartitionFacts], now: float) -> bool:
     ):
         return False
     if not has_enough_commits(timestamps):
-        return any(time_lag_s(part, now) > USUAL_PAUSE_S for part in parts)
+        return any(time_lag_s(part, now) > LONG_PAUSE_S for part in parts)
     return may_fall_behind(parts, timestamps) and throughput_if_falling_behind(parts, now) is None

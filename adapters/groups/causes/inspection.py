@@ -112,6 +112,9 @@ class GroupInspection:
             self._build_all_partition_facts(state, report, keys)
         )
         parts, unknown = await self._inspector.inspect(state.snapshot, parts, self._members.changed_at)
+        for part in parts:
+            if part.is_read_up:
+                self._parts[part.key].read_up_to = part.end or 0
         description = report.seen
         self._polled_at = time.time()
         return GroupFacts(
@@ -188,7 +191,9 @@ class GroupInspection:
         pace = StepTimer()
         for key in past.commits.keys() | offsets.keys():
             before = self._parts.get(key)
-            history = self._parts[key] = GroupPartitionHistory(self._commits_from)
+            history = self._parts[key] = GroupPartitionHistory(
+                self._commits_from, self._members.interruptions
+            )
             if key in past.commits:
                 history.take_past(commits_as_moves(past.commits[key]))
             else:
@@ -237,7 +242,9 @@ class GroupInspection:
         for key in keys:
             committed = (report.offsets or {}).get(key)
             seen_from = self._commits_from if committed is None else state.now
-            history = self._parts.setdefault(key, GroupPartitionHistory(seen_from))
+            history = self._parts.setdefault(
+                key, GroupPartitionHistory(seen_from, self._members.interruptions)
+            )
             history.take_committed(state.now, None if committed is None else committed.offset)
             if pace.is_over():
                 yield
@@ -314,7 +321,7 @@ class GroupInspection:
             if not history.ends:
                 new.add(key)
             history.take_end(OffsetMove(now, bound.end))
-            history.jumps.take_start(bound.start)
+            history.take_start(bound.start)
             if pace.is_over():
                 yield
                 pace.restart()
@@ -377,20 +384,17 @@ class GroupInspection:
         committed = (report.offsets or {}).get(key)
         history = self._parts[key]
         start, end, stable = state.bounds.get(key, (None, None, None))
-        return PartitionFacts(
+        part = PartitionFacts(
             *key,
             None if committed is None else committed.offset,
             start,
             end,
             stable,
             state.owners.get(key),
-            moves=tuple(history.moves),
-            seen_from=history.seen_from,
-            ends=tuple(history.ends),
             watched_s=state.now - max(self._began_at, history.watched_from),
             reported_lag=None if committed is None else committed.reported_lag,
-            jump=history.jumps.over(start or 0, state.now),
         )
+        return history.add_to(part, state.now)
 
 
 def _missing_sources(snapshot: ClusterSnapshot, group: GroupDescription | None) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.groups.activity.skips import is_purged
+from ktui.adapters.groups.activity.skips import Jump, is_purged
 from ktui.adapters.groups.causes.churn import flapping_members, may_be_flapping
 from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.causes.finding import (
@@ -28,7 +28,6 @@ from ktui.adapters.groups.causes.finding import (
     RebalanceEvidence,
     StuckRecordEvidence,
 )
-from ktui.adapters.groups.causes.jumps import Jump
 from ktui.adapters.groups.causes.last_commit import LastCommit, last_commit
 from ktui.adapters.groups.causes.stalls import (
     exceeds_stall_timeout,
@@ -128,7 +127,7 @@ def _skipped_records(facts: GroupFacts, part: PartitionFacts) -> int:
     # Only the current size is known. It says nothing about the commit once the log start has moved past it.
     if limit.deleted_at is None and start > jump.after:
         return 0
-    return max(0, round(jump.deleted(start) - jump.step))
+    return jump.skipped(start)
 
 
 def possible_losses(facts: GroupFacts) -> dict[PartitionFacts, Jump]:
@@ -136,7 +135,7 @@ def possible_losses(facts: GroupFacts) -> dict[PartitionFacts, Jump]:
     if facts.standby_of is not None:  # MirrorMaker syncs offsets in irregular steps.
         return {}
     jumps = ((part, _unexplained_jump(facts, part)) for part in facts.partitions)
-    unusual = ((part, jump) for part, jump in jumps if jump is not None and not jump.is_ordinary)
+    unusual = ((part, jump) for part, jump in jumps if jump is not None and not part.is_jump_ordinary)
     return {part: jump for part, jump in unusual if not _skipped_records(facts, part)}
 
 
@@ -286,6 +285,8 @@ def find_stuck_records(facts: GroupFacts) -> Iterator[Finding]:
     for part, waiting in stuck.items():
         assert part.unread is not None
         client = None if part.owner is None else part.owner.client_id
+        since = part.stalled_since(facts.now)
+        may_have_died = since is not None and facts.now - since < part.eviction_s
         yield Finding(
             LagCause.STUCK_RECORD,
             StuckRecordEvidence(
@@ -294,16 +295,17 @@ def find_stuck_records(facts: GroupFacts) -> Iterator[Finding]:
                 tuple(sorted(other.key for other in waiting)),
                 part.usual_step,
                 has_begun=part.committed is not None,
-                is_pause_known=part.usual_pause_s is not None,
+                is_pause_known=part.is_pause_known,
                 committed=None if part.committed == part.unread.offset else part.committed,
                 has_left=has_left,
                 may_have_hung=has_left and len(stuck) > 1,
+                open_session_s=part.session_s if may_have_died else None,
             ),
             part.topic,
             part.index,
             None if part.may_have_begun_before else part.unread.offset,
             None if part.may_have_begun_before else part.unread.key,
-            since=part.stalled_since(facts.now),
+            since=since,
         )
 
 

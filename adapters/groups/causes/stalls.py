@@ -20,10 +20,12 @@ from ktui.adapters.groups.off_by_one import MIN_OFF_BY_ONE_PARTITIONS, was_at_en
 
 MAX_OBSERVATION_S: Final = 30.0
 """The longest time to wait for a commit, even if the group commits less often."""
-USUAL_PAUSE_S: Final = 6.0
-"""The default bound on the pause between commits. Clients commit every 5 s by default."""
+LONG_PAUSE_S: Final = 6.0
+"""The shortest pause between commits that counts as long. Clients commit every 5 s by default."""
 _LONG_PAUSE_FACTOR: Final = 1.5
 """The multiple of the usual commit interval from which a pause counts as long."""
+_SMALL_BACKLOG_COMMITS: Final = 2
+"""A lag of up to this many usual commits may be only the traffic since the last one."""
 _SAME_COMMIT_S: Final = 1.0
 """Commits within this time count as one commit."""
 
@@ -49,7 +51,8 @@ def has_paused(part: PartitionFacts, now: float) -> bool:
 
 def _long_pause_s(part: PartitionFacts) -> float:
     """Return the time without a commit that is unusually long for this partition."""
-    return max(USUAL_PAUSE_S, _LONG_PAUSE_FACTOR * (part.usual_pause_s or 0))
+    usual_s = part.usual_pause_s if part.is_pause_known else None
+    return max(LONG_PAUSE_S, _LONG_PAUSE_FACTOR * (usual_s or 0))
 
 
 def last_member_left_at(facts: GroupFacts) -> float | None:
@@ -94,12 +97,25 @@ def partitions_by_member(facts: GroupFacts) -> Iterable[list[PartitionFacts]]:
 def is_busy_elsewhere(parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts], now: float) -> bool:
     """Return whether the member of the `stalled` partitions is working through lag in another one.
 
-    Such a member processes its partitions one after the other and lags on all of them.
+    Such a member processes its partitions one after the other and lags on all of them. Lag that has built up since the
+    last commit only awaits the next one.
     """
-    return any(
-        has_paused(part, now) or time_lag_s(part, now) >= BEHIND_S
-        for part in _advanced_since_stall(parts, stalled, now)
-    )
+    return any(_has_backlog(part, now) for part in _advanced_since_stall(parts, stalled, now))
+
+
+def may_only_seem_busy(parts: Sequence[PartitionFacts], now: float) -> bool:
+    """Return whether the backlog that excuses a member's paused partitions may be gone after its next commit.
+
+    Records with old timestamps look like a backlog until ktui has seen some of them arrive.
+    """
+    paused = [part for part in parts if has_paused(part, now)]
+    advanced = _advanced_since_stall(parts, paused, now) if paused else []
+    busy = [part for part in advanced if _has_backlog(part, now)]
+    return bool(busy) and all(part.lag <= _SMALL_BACKLOG_COMMITS * part.usual_step for part in busy)
+
+
+def _has_backlog(part: PartitionFacts, now: float) -> bool:
+    return has_paused(part, now) or time_lag_s(part, now) - (now - part.moved_at) >= BEHIND_S
 
 
 def is_off_by_one(facts: GroupFacts) -> bool:

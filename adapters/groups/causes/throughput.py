@@ -71,14 +71,16 @@ def _throughput_from_rare_commits(parts: Sequence[PartitionFacts], now: float) -
     read = 0.0
     is_lagging = False
     for part in parts:
-        if (pause_s := part.usual_pause_s) is None or pause_s < WINDOW_S / MIN_COMMITS:
+        pause_s = part.usual_pause_s
+        if pause_s is None or pause_s < WINDOW_S / MIN_COMMITS or len(part.moves) < MIN_COMMITS:
             return None
         first = part.moves[-MIN_COMMITS]
         last = part.moves[-1]
         written = written + written_per_s(part)
-        read = read + (last.offset - first.offset) / max(pause_s, last.at - first.at)
+        span_s = max(pause_s, last.at - first.at)
+        read = read + (last.offset - first.offset) / span_s
         written_at = part.unread and part.unread.at
-        is_lagging |= written_at is not None and now - written_at >= max(WINDOW_S, 2 * pause_s)
+        is_lagging |= written_at is not None and now - written_at >= max(WINDOW_S, 2 * pause_s, span_s)
     return MemberThroughput(written, read, None) if is_lagging and 0 < read < _SLOW_SHARE * written else None
 
 

@@ -27,6 +27,7 @@ from ktui.adapters.groups.health import (
 from ktui.adapters.groups.history.commits import Commit, Commits
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.model import GroupDetail, LastActive, Stall
+from ktui.adapters.groups.stall_policy import ALERTS
 from ktui.adapters.groups.verdict import overdue_stall_s
 
 READ_INTERVAL_S: Final = 1.0
@@ -37,12 +38,6 @@ MAX_STOPPED_GROUPS: Final = 50
 """The maximum number of stopped groups whose logs are read only to date them. A cluster may have thousands."""
 _MAX_BYTES: Final = 2 << 20
 _TIMEOUT_S: Final = 3.0
-_RECENT_COMMITS: Final = 20
-"""The number of recent commits from which the pattern is derived."""
-_MAX_PAUSE_S: Final = 300.0
-"""The cap on a measured pause. During a longer one there may have been nothing to read."""
-_LONG_PAUSE_S: Final = 150.0
-"""A group that pauses for this long gets a longer stall timeout than one with an unknown pattern."""
 
 
 class CommitPattern(NamedTuple):
@@ -147,13 +142,8 @@ def _commit_pattern(commits: Commits, whole_from: int | None) -> CommitPattern |
     moves = list(_offset_changes(commits))
     if whole_from is None or not moves or moves[-1].offset is None:
         return None
-    known = [move.at_ms for move in moves[-_RECENT_COMMITS:] if move.at_ms >= whole_from]
-    pauses = [(after - before) / 1000 for before, after in pairwise(known)]
-    # The first pause may have begun before the part that was read, so on its own it is only a lower bound.
-    is_known = len(pauses) > 1 or max(pauses, default=0.0) >= _LONG_PAUSE_S
-    return CommitPattern(
-        moves[-1].offset, moves[-1].at_ms / 1000, min(_MAX_PAUSE_S, max(pauses)) if is_known else None
-    )
+    moved_at = [move.at_ms / 1000 for move in moves]
+    return CommitPattern(moves[-1].offset, moved_at[-1], ALERTS.logged_pause_s(moved_at, whole_from / 1000))
 
 
 def _offset_changes(commits: Commits) -> Iterator[Commit]:

@@ -7,13 +7,7 @@ from math import inf
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.groups.causes.facts import (
-    MIN_COMMITS,
-    GroupFacts,
-    OffsetMove,
-    PartitionFacts,
-    UnreadRecord,
-)
+from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, PartitionFacts, UnreadRecord
 from ktui.adapters.groups.causes.inspection import leaderless_issues
 from ktui.adapters.groups.model import GroupDetail, GroupPartition
 
@@ -35,20 +29,10 @@ def recorded_facts(group: GroupDetail, snapshot: ClusterSnapshot, now: float, ke
     )
 
 
-def _commits(part: GroupPartition, moved_at: float) -> tuple[OffsetMove, ...]:
-    """Return the last commit, and before a stall the commits that the recorded pause and produce rate imply."""
-    if part.committed is None:
-        return ()
-    if part.stall is None or part.stall.paused_s is None or part.throughput is None:
-        return (OffsetMove(moved_at, part.committed),)
-    pause_s = part.stall.paused_s
-    step = max(1, round(part.throughput.written * pause_s))
-    earlier = reversed(range(MIN_COMMITS))
-    return tuple(OffsetMove(moved_at - back * pause_s, part.committed - back * step) for back in earlier)
-
-
 def _partition_facts(part: GroupPartition, now: float, key_at: KeyAt) -> PartitionFacts:
     moved_at = now if part.stall is None else now - part.stall.for_s
+    pause_s = None if part.stall is None else part.stall.paused_s
+    step = 0 if pause_s is None or part.throughput is None else part.throughput.written * pause_s
     unread = None
     if part.committed is not None and part.lag:
         unread = UnreadRecord(part.committed, moved_at, key_at((part.topic, part.index), moved_at))
@@ -59,6 +43,8 @@ def _partition_facts(part: GroupPartition, now: float, key_at: KeyAt) -> Partiti
         start=part.start,
         end=part.end,
         owner=part.member,
-        moves=_commits(part, moved_at),
+        moves=() if part.committed is None else (OffsetMove(moved_at, part.committed),),
         unread=unread,
+        usual_pause_s=pause_s,
+        usual_step=round(step),
     )

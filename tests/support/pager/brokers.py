@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import time
+from array import array
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping
 from functools import cache, partial
+from itertools import groupby
 from typing import Any
 
 import pytest
@@ -16,6 +18,8 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import Generation, GroupLog
 from ktui.adapters.groups.model import (
     Committed,
     GroupDescription,
@@ -187,6 +191,39 @@ class WorldCluster:
     def first_record(self, at: PartitionOffset) -> FirstRecord:
         group = self._world.groups[at.topic]
         return FirstRecord(at.offset, group.timestamp_ms(at.offset), group.end(time.monotonic()))
+
+    def stable_end(self, key: TopicPartition) -> int:
+        return self._world.groups[key[0]].end(time.monotonic())
+
+    def offset_at(self, key: TopicPartition, at: float) -> int | None:
+        """Return the offset of the first record with a timestamp of `at` or later, if there is one."""
+        group = self._world.groups[key[0]]
+        written_at = at - EPOCH - group.timestamp_shift_s
+        return group.end(written_at) if written_at < time.monotonic() else None
+
+    def retention_s(self, name: str) -> float:
+        return self._world.groups[name].retention_s
+
+    def group_log(self, name: str) -> GroupLog:
+        """Return the last half hour of `__consumer_offsets`, to the second."""
+        group = self._world.groups[name]
+        now = int(time.monotonic())
+        seconds = range(now - HOUR // 2, now + 1)
+        rounds = [(1000 * (EPOCH + next(ats)), offsets) for offsets, ats in groupby(seconds, group.committed)]
+        times = array("q", (at_ms for at_ms, _ in rounds))
+        commits = {
+            (name, index): Commits(times, array("q", (offsets[index] for _, offsets in rounds)))
+            for index in range(group.partitions)
+        }
+        generations = tuple(
+            Generation(
+                1000 * (EPOCH + next(ats)),
+                number,
+                (Member(member, None, "client", "host", {}),) if member else (),
+            )
+            for number, (member, ats) in enumerate(groupby(seconds, lambda at: group.phase(at).member), 1)
+        )
+        return GroupLog(name, commits, generations, times[0] + 1, 1000 * (EPOCH + now))
 
 
 def bypass_sockets(source: WorldCluster | RecordedCluster, patch: pytest.MonkeyPatch) -> None:

@@ -1,39 +1,59 @@
-"""Runs the real `group why` against the recording, on a virtual clock."""
+"""Runs the real `group why` against the recording or a simulated world, on a virtual clock."""
 
 from __future__ import annotations
 
 import asyncio
 import time
-from bisect import bisect_left
+from collections.abc import Awaitable, Callable
 from functools import partial
-from operator import itemgetter
+from math import inf
 from typing import Any
 
 import pytest
 
+from ktui.adapters.client.requests.offsets.wire import EARLIEST, LATEST
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, OpenTransaction, UnreadRecord
-from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.causes.inspection import PERIOD_S, GroupInspection
 from ktui.adapters.groups.causes.inspector import RetentionLimits
 from ktui.adapters.groups.causes.offsets import LOOKBACK_S, PartitionBounds
+from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.groups.causes.unread_records import NextRecordResult
 from ktui.adapters.groups.directory import Coverage, ListedGroups
 from ktui.adapters.groups.model import PartitionOffset
 from tests.adapters.groups.coordinators import pool_of
-from tests.support.pager.real_cases import CASES, FAULT_AT
+from tests.support.pager.brokers import WorldCluster
+from tests.support.pager.real_cases import FAULT_AT
 from tests.support.pager.recording import RecordedCluster
 from tests.support.pager.world import EPOCH, WatcherRun
 from tests.support.virtual_time import run_virtual
 
+type Source = RecordedCluster | WorldCluster
 
-def diagnose(name: str, at: float) -> GroupFacts:
-    """Return what a command that starts at this time finds out about a group."""
-    source = RecordedCluster(name)
 
-    async def run() -> GroupFacts:
+def diagnose(name: str, at: float, source: Source | None = None) -> GroupFacts:
+    """Return what a command that starts at this time finds out about a group, by default a recorded one."""
+    return _inspect(source or RecordedCluster(name), name, at, GroupInspection.until_settled)
+
+
+def first_diagnosed_at(source: Source, name: str, start: float, end: float) -> float:
+    """Return when a diagnosis that runs from `start` to `end` first names a cause, or infinity."""
+
+    async def until_found(inspection: GroupInspection) -> float:
+        while time.monotonic() <= end:
+            if diagnose_lag(await inspection.poll()):
+                return time.monotonic()
+            await asyncio.sleep(PERIOD_S)
+        return inf
+
+    return _inspect(source, name, start, until_found)
+
+
+def _inspect[T](source: Source, name: str, at: float, use: Callable[[GroupInspection], Awaitable[T]]) -> T:
+    async def run() -> T:
         await asyncio.sleep(at - time.monotonic())
         snapshot = partial(source.metadata, WatcherRun(at, at, 1, True))
-        return await GroupInspection(pool_of({}), snapshot, name, timeout_s=5).until_settled()
+        return await use(GroupInspection(pool_of({}), snapshot, name, timeout_s=5))
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(time, "time", lambda: EPOCH + time.monotonic())
@@ -50,17 +70,18 @@ def _as_coroutine(function: Any) -> Any:
     return call
 
 
-def _requests(source: RecordedCluster, name: str) -> dict[str, Any]:
+def _requests(source: Source, name: str) -> dict[str, Any]:
     def keys(parts: Any) -> list[TopicPartition]:
         return [(topic, index) for topic in parts for index in parts[topic]]
 
     def bounds(key: TopicPartition) -> PartitionBounds:
-        return PartitionBounds(*(source._latest(kind, key) for kind in ("starts", "ends", "stable_ends")))
+        return PartitionBounds(
+            source.offset(key, EARLIEST), source.offset(key, LATEST), source.stable_end(key)
+        )
 
     def offset_at(key: TopicPartition, at: float) -> int:
-        records = source._past("records", key)
-        index = bisect_left(records, at - EPOCH, key=itemgetter(0))
-        return max(bounds(key).start, records[index][1]) if index < len(records) else bounds(key).end
+        offset = source.offset_at(key, at)
+        return bounds(key).end if offset is None else max(bounds(key).start, offset)
 
     def past_ends(key: TopicPartition, now: float) -> list[OffsetMove]:
         moves = (OffsetMove(now - back_s, offset_at(key, now - back_s)) for back_s in LOOKBACK_S)
@@ -71,7 +92,7 @@ def _requests(source: RecordedCluster, name: str) -> dict[str, Any]:
         offset, written_ms, _ = source.first_record(PartitionOffset(*key, max(offset, bounds(key).start)))
         return NextRecordResult(None if written_ms is None else UnreadRecord(offset, written_ms / 1000, None))
 
-    retention = RetentionLimits(int(CASES[name].config.get("retention.ms", 604_800_000)) / 1000)
+    retention = RetentionLimits(source.retention_s(name))
     return {
         "inspection.GroupReader.search": lambda *_: ListedGroups(
             {name: source.listing(1)[0]}, {}, Coverage(), loaded=frozenset(), unloaded=frozenset()

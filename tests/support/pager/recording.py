@@ -37,6 +37,7 @@ from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.topology import Topology
 from ktui.adapters.groups.unread import FirstRecord
 from tests.support.broker_faults import cluster
+from tests.support.pager.real_cases import CASES
 from tests.support.pager.world import BROKERS, EPOCH, WatcherRun
 from tests.tui.builders import partition, topic
 
@@ -138,10 +139,22 @@ class RecordedCluster:
     def offset(self, key: TopicPartition, timestamp: int) -> int:
         return self._latest("starts" if timestamp == EARLIEST else "ends", key)
 
+    def stable_end(self, key: TopicPartition) -> int:
+        return self._latest("stable_ends", key)
+
+    def offset_at(self, key: TopicPartition, at: float) -> int | None:
+        """Return the offset of the first record with a timestamp of `at` or later, if there is one."""
+        records = self._past("records", key)
+        index = bisect_left(records, at - EPOCH, key=itemgetter(0))
+        return records[index][1] if index < len(records) else None
+
+    def retention_s(self, name: str) -> float:
+        return int(CASES[name].config.get("retention.ms", 604_800_000)) / 1000
+
     def first_record(self, at: PartitionOffset) -> FirstRecord:
         """Return the next record that a `read_committed` consumer gets."""
         records = self._series["records"].get(at[:2], [])
-        stable = self._latest("stable_ends", at[:2])
+        stable = self.stable_end(at[:2])
         index = bisect_left(records, at.offset, key=itemgetter(1))
         if index < len(records) and records[index][1] < stable:
             return FirstRecord(records[index][1], 1000 * (EPOCH + records[index][0]), stable)

@@ -215,6 +215,11 @@ def _doubts_about_record(observed: StuckRecordEvidence) -> Iterator[str]:
         yield f"The committed offset {number(observed.committed)} has no record, so the next record is shown."
     if not observed.is_pause_known:
         yield "The consumer may just commit rarely: too few commits have been seen to be sure."
+    if observed.open_session_s is not None:
+        yield (
+            "The consumer may have died instead: it remains a member until its session timeout of "
+            f"{age(observed.open_session_s)} expires."
+        )
     if observed.at_once > 1:
         yield (
             f"The consumer commits about {number(observed.at_once)} records at a time, so a later record may be "

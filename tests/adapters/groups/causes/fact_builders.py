@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, PartitionFacts, Roster, UnreadRecord
+from ktui.adapters.groups.causes.history import GroupPartitionHistory
 from ktui.adapters.groups.model import Member
 
 NOW: Final = 1_000_000.0
@@ -36,11 +38,11 @@ def part(
     """Build a partition's facts. The last end offset and commit are current, and the next record is still unread."""
     end = given.pop("end", ends[-1].offset if ends else None)
     committed = given.pop("committed", moves[-1].offset if moves else None)
-    made = PartitionFacts(
-        TOPIC, index, committed, given.pop("start", 0), end, given.pop("stable", end), moves=tuple(moves),
-        ends=tuple(ends), **{"seen_from": NOW - 600, "owner": member("reader", index), **given},
-    )  # fmt: skip
-    return made
+    history = GroupPartitionHistory(0.0)
+    history.take_past(moves)
+    made = PartitionFacts(TOPIC, index, committed, given.pop("start", 0), end, given.pop("stable", end))
+    defaults = {"ends": tuple(ends), "seen_from": NOW - 600, "owner": member("reader", index), "jump": None}
+    return replace(history.add_to(made, NOW), **{**defaults, **given})
 
 
 def unread(offset: int, age_s: float, key: bytes | None = b"k") -> UnreadRecord:

@@ -55,6 +55,31 @@ def test_produce_rate_ignores_earlier_end_offsets_after_the_topic_is_recreated()
     assert written_per_s(PartitionFacts("t", 0, ends=tuple(part.ends))) == 50
 
 
+@pytest.mark.parametrize("markers", [0, 1])
+def test_time_without_records_is_no_pause(markers: int) -> None:
+    part = GroupPartitionHistory(0.0)
+    for at in range(400):
+        end = 10 * (at // 100)
+        committed = 10 * (max(0, at - 5) // 100)
+        part.take_committed(at, committed)
+        part.take_end(OffsetMove(at, end + markers))
+        if committed == end:
+            part.read_up_to = end + markers
+    assert part.add_to(PartitionFacts("t", 0), 400).usual_pause_s == pytest.approx(5, abs=1)
+
+
+def test_time_without_members_is_no_pause() -> None:
+    members = MemberHistory()
+    part = GroupPartitionHistory(0.0, members.interruptions)
+    one = Member("m", None, "reader", "10.0.0.1", {})
+    for at in range(206):
+        is_away = 100 < at < 200
+        members.take(at, GroupDescription("g", "Stable", () if is_away else (one,), "range"))
+        part.take_committed(at, 20 if 100 < at < 205 else at // 5)
+        part.take_end(OffsetMove(at, 1_000))
+    assert part.add_to(PartitionFacts("t", 0), 206).usual_pause_s == pytest.approx(5, abs=1)
+
+
 def test_last_20_commits_of_a_group_are_kept_however_old_they_are() -> None:
     part = GroupPartitionHistory(0.0)
     for number in range(100):

@@ -8,10 +8,10 @@ from itertools import accumulate
 
 import pytest
 
+from ktui.adapters.groups.activity.skips import Jump
 from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, Roster
 from ktui.adapters.groups.causes.history import GroupPartitionHistory
 from ktui.adapters.groups.causes.inspector import RetentionLimits, parse_retention_limits
-from ktui.adapters.groups.causes.jumps import Jump
 from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.tui.cli.groups.why import diagnosis_document, diagnosis_lines
 from tests.adapters.groups.causes.fact_builders import NOW, group, part, unread
@@ -46,9 +46,8 @@ def after_jump(*starts: int, **given) -> GroupFacts:
     offsets = [*range(0, 55, 5), *range(805, 855, 5)]
     history.take_past(OffsetMove(NOW - 100 + 5 * number, offset) for number, offset in enumerate(offsets))
     for start in starts:
-        history.jumps.take_start(start)
-    jump = history.jumps.over(starts[-1], NOW)
-    return group(part(moves=history.moves, start=starts[-1], jump=jump, **{"end": 850, **given}))
+        history.take_start(start)
+    return group(history.add_to(part(committed=850, start=starts[-1], **{"end": 850, **given}), NOW))
 
 
 def doubts(facts: GroupFacts) -> list[str]:
@@ -128,6 +127,6 @@ def test_few_records_between_regular_commits_raise_no_doubt(steps, every_s, expe
     offsets = [0, *accumulate(steps)]
     history.take_past(OffsetMove(NOW - 600 + every_s * number, each) for number, each in enumerate(offsets))
     end = offsets[-1]
-    facts = group(part(moves=history.moves, start=end, end=end, jump=history.jumps.over(end, NOW)))
+    facts = group(history.add_to(part(committed=end, start=end, end=end), NOW))
 
     assert [jump for doubt in doubts(facts) for jump in re.findall(r"\d+ to \d+", doubt)] == expected

@@ -25,9 +25,11 @@ from ktui.adapters.groups.causes.finding import (
     StuckRecordEvidence,
     ThroughputEvidence,
 )
-from ktui.adapters.groups.causes.inconclusive import is_inconclusive
+from ktui.adapters.groups.causes.inconclusive import is_inconclusive, with_known_stalls
 from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.groups.causes.stalls import uses_manual_assignment
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus, Stall
+from ktui.tui.views.causes.explanations import explain_finding
 from tests.adapters.groups.causes.fact_builders import (
     NOW,
     TOPIC,
@@ -80,6 +82,35 @@ def test_dead_consumer_that_committed_often_is_not_stuck_while_its_session_expir
     assert only(replace(group(silent), now=NOW + 1)).cause is LagCause.STUCK_RECORD
 
 
+@pytest.mark.parametrize(("stalled_s", "open_session_s"), [(61, 300), (310, None)])
+def test_stall_within_a_long_session_says_that_the_consumer_may_have_died(stalled_s, open_session_s) -> None:
+    moves = commits(1, 1, 7, NOW - stalled_s)
+    found = only(group(part(end=50, moves=moves, unread=unread(7, 400), owner=member(session_s=300))))
+    assert found.evidence.open_session_s == open_session_s
+    assert ("session timeout of 5m" in explain_finding(found, NOW)) == bool(open_session_s)
+
+
+def test_partition_that_only_awaits_its_next_commit_does_not_excuse_a_stuck_one() -> None:
+    stuck = part(1, end=500, moves=commits(40, 1, 80, NOW - 150), unread=unread(80, 150))
+    other = part(0, ends=end_offset_samples(1), moves=commits(40, 1, 280, NOW - 40), owner=stuck.owner)
+    assert only(group(other, stuck)).partition == 1
+
+
+def test_observed_stall_counts_although_the_clock_of_the_broker_is_ahead() -> None:
+    ends = [OffsetMove(NOW - 60, 50), OffsetMove(NOW, 50)]
+    stuck = part(ends=ends, moves=commits(1, 1, 7, NOW + 400), unread=unread(7, 60), waiting_since=NOW - 60)
+    assert only(group(stuck)).since == NOW - 60
+
+
+def test_diagnosis_adopts_the_usual_pause_with_which_the_console_found_a_stall() -> None:
+    quiet = group(part(end=6, moves=commits(200, 0.005, 800, NOW - 300), unread=unread(4, 70)))
+    seen = GroupPartition(TOPIC, 0, 4, 6, None, status=LagStatus.STALLED, stall=Stall(70, 5.0))
+    assert diagnose_lag(quiet) == ()
+    assert (
+        only(with_known_stalls(quiet, GroupDetail("billing", None, (seen,)))).cause is LagCause.STUCK_RECORD
+    )
+
+
 def test_diagnosis_of_a_stuck_consumer_names_the_partition_with_the_oldest_unread_record() -> None:
     last_read = part(0, end=30, moves=commits(1, 1, 20, NOW - 60), unread=unread(20, 40))
     stuck = part(1, end=9, moves=commits(1, 1, 8, NOW - 80), unread=unread(8, 50), owner=last_read.owner)
@@ -103,7 +134,7 @@ def test_group_is_not_stuck_if_it_has_paused_for_less_than_its_last_commit_inter
     twice = commits(240, 1, 240, NOW - 70)
     new = part(end=400, moves=twice, unread=unread(240, 200))
     assert diagnose_lag(group(new)) == ()
-    once = only(group(replace(new, moves=twice[1:])))
+    once = only(group(part(end=400, moves=twice[1:], unread=unread(240, 200))))
     assert once.evidence == StuckRecordEvidence(160, "reader", is_pause_known=False)
 
 
