@@ -50,7 +50,7 @@ def columns(names: int, width: int, *, with_day: bool) -> tuple[PlacedColumn, ..
         ColumnSpec("verdict", "", 40, grow=True, min_width=32, max_width=64),
         ColumnSpec("brokers", "BROKERS", 7, Align.RIGHT, rank=1),
         ColumnSpec("quorum", " QUORUM", 7, rank=4),
-        ColumnSpec("partitions", " PARTITIONS", 17, rank=6, leaves=4),
+        ColumnSpec("partitions", " PARTITIONS", 17, rank=6, min_spare=4),
         ColumnSpec("groups", " GROUPS", 14, min_width=11, rank=2),
         ColumnSpec("hour", "LAST HOUR", _SPARK_CELLS, Align.RIGHT, rank=7),
         ColumnSpec("rate", "MSG/S", 5, Align.RIGHT, rank=3),

@@ -395,7 +395,7 @@ class TableScreen(View):
 
     def _sort_cycle(self) -> Sequence[ColumnSpec]:
         """Return the columns from the one after the default column. That comes last, unless it is the default order."""
-        columns = [column for column in self.sortable_columns() if column.leaves < sys.maxsize]
+        columns = [column for column in self.sortable_columns() if column.min_spare < sys.maxsize]
         default = next((at for at, column in enumerate(columns) if column.key == self._default_column), None)
         if default is None:
             return columns

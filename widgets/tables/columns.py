@@ -64,7 +64,7 @@ def lay_out_with(columns: Sequence[ColumnSpec], width: int, wanted: str | None) 
     if wanted is None or any(column.spec.key == wanted for column in placed):
         return placed
     kept = lay_out(
-        [replace(spec, rank=0, leaves=0) if spec.key == wanted else spec for spec in columns], width
+        [replace(spec, rank=0, min_spare=0) if spec.key == wanted else spec for spec in columns], width
     )
     return kept if kept and kept[-1].start + kept[-1].width <= width else placed
 
@@ -73,7 +73,7 @@ def _fitting_columns(columns: Sequence[ColumnSpec], width: int) -> list[int]:
     """Return the indexes of the columns to show, dropping the highest ranks until the rest fit."""
     visible = list(range(len(columns)))
     while visible and (
-        _total_width({index: columns[index].narrowest_width + columns[index].leaves for index in visible})
+        _total_width({index: columns[index].narrowest_width + columns[index].min_spare for index in visible})
         > width
     ):
         least_important = max(visible, key=lambda index: (columns[index].rank, index))

@@ -95,7 +95,7 @@ def _grant(
             # The few longer names only share what the other columns leave.
             spec = replace(spec, width=cells, grow=True, max_width=spec.width)
         specs[index] = replace(spec, width=max(cells, spec.width), min_width=cells)
-    placed = lay_out([replace(spec, rank=0, leaves=0) for spec in specs.values()], width)
+    placed = lay_out([replace(spec, rank=0, min_spare=0) for spec in specs.values()], width)
     return tuple(
         replace(each, index=index, spec=columns[index]) for index, each in zip(specs, placed, strict=True)
     )

@@ -75,7 +75,7 @@ class ColumnSpec:
 
     The column can shrink to `min_width` (0 means no shrinking) and grow to `max_width` (0 means no limit). If
     the columns do not fit, the highest `rank` is dropped first, and rank 0 is never dropped. A column with
-    `leaves` is shown only if that many cells remain beyond the minimum widths. With `holds_names`, long text is
+    `min_spare` is shown only if that many cells remain beyond the minimum widths. With `holds_names`, long text is
     shortened to the words in which the rows differ, and the column is widened if those do not fit.
     """
 
@@ -88,7 +88,7 @@ class ColumnSpec:
     min_width: int = 0
     max_width: int = 0
     rank: int = 0
-    leaves: int = 0
+    min_spare: int = 0
     holds_names: bool = False
     holds_status: bool = False
     """Whether the column sorts by the severity of its tone before its text."""

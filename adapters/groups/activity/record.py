@@ -11,7 +11,7 @@ from typing import Final
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
 from ktui.adapters.common.steps import Steps, step_chunks
-from ktui.adapters.groups.activity.ground import Ground
+from ktui.adapters.groups.activity.commit_lag import CommitLag
 from ktui.adapters.groups.activity.presence import Presence
 from ktui.adapters.groups.activity.progress import REPEATS, Interruptions, Progress
 from ktui.adapters.groups.activity.skips import is_purged
@@ -48,7 +48,7 @@ class GroupRecord:
     presence: Presence = _NEVER_SEEN
     interruptions: Interruptions = field(default_factory=Interruptions)
     progress: dict[TopicPartition, Progress] = field(default_factory=dict)
-    ground: dict[TopicPartition, Ground] = field(default_factory=dict)
+    commit_lags: dict[TopicPartition, CommitLag] = field(default_factory=dict)
     """The partitions that are far behind while the group has no members."""
     lags: LagTimeline = ()
     lag_basis: int | None = None
@@ -102,7 +102,7 @@ class GroupRecord:
             self.is_slow = False
         activity = ActivitySummary(needs_members=self.unstarted.needs_members, loss=self.loss)
         if time_lag_s is not None and time_lag_s < NORMAL_TIME_LAG_S and not self.unstarted.waiting:
-            self.ground = {}
+            self.commit_lags = {}
             self.lasting = ()
             self.interruptions.resumptions = 0
             return replace(
@@ -188,7 +188,7 @@ class GroupRecord:
         self, parts: Sequence[GroupPartition], activity: ActivitySummary
     ) -> Steps[ActivitySummary]:
         """Add what the commits show about the group's speed to `activity`, and choose the lasting partitions."""
-        ground: dict[TopicPartition, Ground] = {}
+        commit_lags: dict[TopicPartition, CommitLag] = {}
         worst: list[tuple[bool, float, TopicPartition]] = []
         has_committed = False
         for chunk in step_chunks(parts):
@@ -196,8 +196,8 @@ class GroupRecord:
                 if (progress := self.progress.get(key := (part.topic, part.index))) is None:
                     continue
                 has_committed = has_committed or bool(progress.moves)
-                if followed := self._ground_after(part):
-                    ground[key] = followed
+                if followed := self._commit_lag_after(part):
+                    commit_lags[key] = followed
                 is_faulty = progress.stuck_since is not None or bool(followed and followed.losses)
                 if part.lag != 0 and (
                     is_faulty or self.presence.seen_at is not None or progress.pause_s is not None
@@ -205,28 +205,28 @@ class GroupRecord:
                     worst.append((not is_faulty, progress.stalled_since(part.behind_s), key))
             worst = sorted(worst)[:MAX_LASTING_PARTITIONS]
             yield
-        self.ground = ground
+        self.commit_lags = commit_lags
         self.lasting = tuple(key for *_, key in worst)
-        losing = frozenset(key for key, each in ground.items() if each.is_losing)
+        losing = frozenset(key for key, each in commit_lags.items() if each.is_losing)
         return activity._replace(
             losing_ground=losing, awaits_commit=not (has_committed or losing), was_slow=self.is_slow
         )
 
-    def _ground_after(self, part: GroupPartition) -> Ground | None:
-        """Return a partition's new ground. It outlasts the last commit, so that a crash does not end the problem."""
+    def _commit_lag_after(self, part: GroupPartition) -> CommitLag | None:
+        """Return a partition's commit lag. It outlasts the last commit, so that a crash does not end the problem."""
         if self.presence.has_members or (part.stall is not None and part.stall.for_s >= RECENT_S):
             return None
-        before = self.ground.get((part.topic, part.index))
+        before = self.commit_lags.get((part.topic, part.index))
         if part.committed is None or part.end is None or part.behind_s is None:
             return before
         if part.behind_s < FAR_BEHIND_S:
             return before if part.is_behind_at_least else None
-        return before.after(part.committed, part.end) if before else Ground.first(part.committed, part.end)
+        return before.after(part.committed, part.end) if before else CommitLag.first(part.committed, part.end)
 
     def shrink(self) -> None:
         """Release all that a problem does not depend on, so that an evicted group takes little memory."""
         self.progress = {key: self.progress[key] for key in self.lasting if key in self.progress}
-        self.ground = {key: self.ground[key] for key in self.lasting if key in self.ground}
+        self.commit_lags = {key: self.commit_lags[key] for key in self.lasting if key in self.commit_lags}
         self.lags = self.lags if self.lasting else ()
         self.interruptions.cohort = frozenset()
         self.unstarted = Unstarted(

@@ -14,7 +14,7 @@ from msgspec import Struct
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.state_directory import convert_document
 from ktui.adapters.common.steps import Steps, StepTimer
-from ktui.adapters.groups.activity.ground import Ground
+from ktui.adapters.groups.activity.commit_lag import CommitLag
 from ktui.adapters.groups.activity.ledger import ActivityLedger
 from ktui.adapters.groups.activity.presence import Presence
 from ktui.adapters.groups.activity.progress import Interruptions, Progress
@@ -66,7 +66,7 @@ def _encode_lag(record: GroupRecord, clock_offset_s: float) -> dict[str, object]
         "is_slow": record.is_slow,
         "lags": record.lags,
         "partitions": [
-            {**_encode_progress(key, progress, clock_offset_s), "ground": record.ground.get(key)}
+            {**_encode_progress(key, progress, clock_offset_s), "ground": record.commit_lags.get(key)}
             for key in record.lasting
             if (progress := record.progress.get(key)) is not None and progress.offset is not None
         ],
@@ -99,7 +99,7 @@ class _SavedProgress(Struct):
     is_whole: bool
     pause_s: float | None
     stuck_since: float | None = None
-    ground: Ground | None = None
+    ground: CommitLag | None = None
 
 
 class _SavedGroup(Struct):
@@ -145,7 +145,7 @@ def _decode_record(saved: _SavedGroup, clock_offset_s: float) -> GroupRecord:
             key = part.topic, part.index
             table[key] = _decode_progress(part, record.interruptions, clock_offset_s)
             if part.ground is not None:
-                record.ground[key] = part.ground
+                record.commit_lags[key] = part.ground
     record.lasting = tuple(record.progress)
     if saved.commit_interval is not None:
         topic, index, pause_s, sampled_at = saved.commit_interval

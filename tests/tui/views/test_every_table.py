@@ -161,7 +161,7 @@ async def check_sort_key_and_click(table: Table) -> None:
         visited.append(chosen[0])
     assert table.view._chosen_sort is None, "the cycle ends in the default order"
     assert (table.view.effective_sort, [row.key for row in table.rows]) == (default, order)
-    keys = [column.key for column in table.view.sortable_columns() if column.leaves < sys.maxsize]
+    keys = [column.key for column in table.view.sortable_columns() if column.min_spare < sys.maxsize]
     first = keys.index(visited[0])
     expected = keys[first:] + keys[:first]
     assert visited == (expected if table.view.has_default_order else expected[:-1]), (

@@ -32,7 +32,7 @@ def test_least_important_column_is_dropped_first_if_the_table_is_too_narrow() ->
 
 
 def test_optional_column_is_dropped_if_it_would_leave_too_little_room_for_the_name() -> None:
-    columns = (NAME, ColumnSpec("note", "NOTE", 5, rank=1, leaves=6))
+    columns = (NAME, ColumnSpec("note", "NOTE", 5, rank=1, min_spare=6))
     assert widths(10 + GAP + 5 + 6, columns) == {"name": 16, "note": 5}
     assert widths(10 + GAP + 5 + 5, columns) == {"name": 21}
 

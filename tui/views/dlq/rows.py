@@ -103,7 +103,9 @@ CAUSES: Final[Columns[CauseCount, _Clock, _CauseWidths]] = Columns(
         terms=(("FIRST LAST", "record timestamps (Kafka Connect keeps the original one)"),),
     ),
     Column(ColumnSpec("last", "LAST", 8), lambda each, clock: _short_time_cell(each.last_ms, clock)),
-    Column(ColumnSpec("id", "ID", 8, rank=2, leaves=30), lambda each, _: TextRun(each.cause.id, Tone.MUTED)),
+    Column(
+        ColumnSpec("id", "ID", 8, rank=2, min_spare=30), lambda each, _: TextRun(each.cause.id, Tone.MUTED)
+    ),
     layout=_CauseWidths(),
 )
 DEAD_LETTERS: Final[Columns[_DeadLetter, _Clock]] = Columns(

@@ -47,10 +47,10 @@ COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),
     ColumnSpec("what", "EVENT", 110, grow=True, min_width=20),
     # EVENT shows the detail too. It is a column of its own only in exports and for sorting.
-    ColumnSpec("then", "", 16, rank=1, leaves=sys.maxsize, label="detail"),
+    ColumnSpec("then", "", 16, rank=1, min_spare=sys.maxsize, label="detail"),
     ColumnSpec("outcome", "", 12, Align.RIGHT),
 )
-COLUMNS_WITHOUT_OUTCOME: Final = (*COLUMNS[:-1], replace(COLUMNS[-1], rank=1, leaves=sys.maxsize))
+COLUMNS_WITHOUT_OUTCOME: Final = (*COLUMNS[:-1], replace(COLUMNS[-1], rank=1, min_spare=sys.maxsize))
 """The columns while no row has an outcome, whose room then goes to the events. Exports keep all columns."""
 CLOSED = "▸"
 OPEN = "▾"

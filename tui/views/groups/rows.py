@@ -164,7 +164,7 @@ TABLE: Final[Columns[_Shown, int, int, _Sort]] = Columns(
     ),
     Column(ColumnSpec("members", "MEMBERS", 7, Align.RIGHT, rank=1), lambda row, _: members_cell(row.detail)),
     Column(
-        ColumnSpec("type", "TYPE", 9, rank=4, leaves=12),
+        ColumnSpec("type", "TYPE", 9, rank=4, min_spare=12),
         lambda row, _: TextRun(group_type_label(row.group), Tone.MUTED),
         sort=Sort(lambda group, _: group_type_label(group), is_descending=False),
     ),

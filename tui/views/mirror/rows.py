@@ -73,7 +73,7 @@ def _flow_spec(flow_count: int) -> ColumnSpec:
     """Return FLOW. Several flows can have the same topics and groups, so it then stays instead of TYPE."""
     if flow_count > 1:
         return ColumnSpec("flow", "FLOW", 16, min_width=11)
-    return ColumnSpec("flow", "FLOW", 16, rank=3, leaves=30)
+    return ColumnSpec("flow", "FLOW", 16, rank=3, min_spare=30)
 
 
 def _state_cell(entry: Entry, _: _Figures) -> TextRun:

@@ -140,7 +140,7 @@ TABLE: Final[Columns[_Shown, PartitionRowContext, _Layout, _Sort]] = Columns(
     ),
     Column(
         lambda layout: ColumnSpec(
-            "epoch", "EPOCH", 6, Align.RIGHT, rank=1, leaves=min(7, max(0, layout.name_width - 16))
+            "epoch", "EPOCH", 6, Align.RIGHT, rank=1, min_spare=min(7, max(0, layout.name_width - 16))
         ),
         lambda row, _: epoch_cell(row.partition),
         help="leader epoch: increases with each leader election",

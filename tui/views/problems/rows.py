@@ -37,7 +37,7 @@ COLUMNS: Final = with_export_order(
     "class topic partition replicas isr min since why",
     _MAIN.column("topic", width=24, grow=True),
     _MAIN.column("partition", min_width=4),
-    _MAIN.column("leader", rank=3, leaves=24),
+    _MAIN.column("leader", rank=3, min_spare=24),
     _MAIN.column("replicas", rank=1, min_width=8),
     _MAIN.column("isr", min_width=4),
     _MAIN.column("min", rank=2),

@@ -56,7 +56,7 @@ TABLE: Final[Columns[Finding, Explanation]] = Columns(
         help="bytes on all replicas; dim if the fix frees none",
     ),
     Column(
-        ColumnSpec("kind", "FINDING", max(map(len, FindingKind)), rank=1, leaves=36),
+        ColumnSpec("kind", "FINDING", max(map(len, FindingKind)), rank=1, min_spare=36),
         lambda finding, _: TextRun(str(finding.kind), _tone(finding)),
         terms=(
             ("idle", "no record in 30 days; :review 7d sets another time"),

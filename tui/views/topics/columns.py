@@ -191,7 +191,7 @@ type TopicSort = Sort[Topic, TopicSortFacts, int | None]
 def _health_spec(layout: TopicLayout) -> ColumnSpec:
     # What the states leave of their greatest width goes to the names, not to further columns.
     saved = _MAX_HEALTH_WIDTH - layout.widths.health if layout.is_health_wide else 0
-    return ColumnSpec("health", " HEALTH", layout.widths.health + 1, leaves=saved)
+    return ColumnSpec("health", " HEALTH", layout.widths.health + 1, min_spare=saved)
 
 
 def _name_cell(topic: Topic, context: TopicRowContext) -> Cell:
@@ -435,7 +435,7 @@ TABLE: Final[Columns[Topic, TopicRowContext, TopicLayout, TopicSort]] = Columns(
         sort=Sort(_size_key, revision=lambda facts: facts.sizes.revision),
     ),
     Column(
-        ColumnSpec("day", "GROWTH/DAY", 10, Align.RIGHT, rank=6, leaves=14, unit="bytes"),
+        ColumnSpec("day", "GROWTH/DAY", 10, Align.RIGHT, rank=6, min_spare=14, unit="bytes"),
         _daily_growth_cell,
         help="bytes written per day, from the last five minutes",
         sort=Sort(_daily_growth_key, revision=_rates_revision),
@@ -447,7 +447,7 @@ TABLE: Final[Columns[Topic, TopicRowContext, TopicLayout, TopicSort]] = Columns(
         sort=Sort(_longest_retention_key),
     ),
     Column(
-        ColumnSpec(LAST_WRITE_COLUMN, "LAST WRITE", 10, rank=5, leaves=10),
+        ColumnSpec(LAST_WRITE_COLUMN, "LAST WRITE", 10, rank=5, min_spare=10),
         _last_write_cell,
         help="latest record timestamp (Kafka 3.0 and later)",
         sort=Sort(_last_write_key, revision=_rates_revision),

@@ -33,10 +33,10 @@ COLUMNS: Final = TABLE.specs()
 
 
 def columns(
-    spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS, *, shows_bytes: bool = False
+    spark_width: int, widths: TopicColumnWidths = DEFAULT_WIDTHS, *, shows_bytes: bool = False
 ) -> tuple[ColumnSpec, ...]:
     """Return the columns of the topic table, each no wider than its contents need."""
-    return TABLE.specs(TopicLayout(spark_width, held, shows_bytes))
+    return TABLE.specs(TopicLayout(spark_width, widths, shows_bytes))
 
 
 def title(shown: int, total: int | None) -> Line:

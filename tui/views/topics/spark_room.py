@@ -28,12 +28,12 @@ _SCROLLBAR: Final = 1
 
 @lru_cache(maxsize=4)
 def fitting_spark_width(
-    width: int, held: TopicColumnWidths, sorted_by: str, *, shows_bytes: bool = False
+    width: int, widths: TopicColumnWidths, sorted_by: str, *, shows_bytes: bool = False
 ) -> int:
     """Return the width of the sparklines, which grow only once all names are whole, and never displace a column."""
     # The column of the byte sparklines takes the place of the message rate.
-    least = _least_spark_width(width, held, RATE if shows_bytes else sorted_by)
-    specs = columns(least, held, shows_bytes=shows_bytes)
+    least = _least_spark_width(width, widths, RATE if shows_bytes else sorted_by)
+    specs = columns(least, widths, shows_bytes=shows_bytes)
     number = next(spec.width - least for spec in specs if spec.spark_width)
     flexible = [
         replace(spec, width=number + _PREFERRED, min_width=spec.width, max_width=number + _WIDEST, grow=True)
@@ -46,11 +46,11 @@ def fitting_spark_width(
 
 
 def keeping_optional_columns(
-    specs: Sequence[ColumnSpec], width: int, held: TopicColumnWidths, sorted_by: str
+    specs: Sequence[ColumnSpec], width: int, widths: TopicColumnWidths, sorted_by: str
 ) -> tuple[ColumnSpec, ...]:
     """Return the columns, of which none is dropped for the spare width that the sparklines have taken."""
     return tuple(
-        replace(spec, leaves=_least_spark_width(width, held, sorted_by) - spec.spark_width)
+        replace(spec, min_spare=_least_spark_width(width, widths, sorted_by) - spec.spark_width)
         if spec.spark_width
         else spec
         for spec in specs
@@ -58,15 +58,15 @@ def keeping_optional_columns(
 
 
 @lru_cache(maxsize=4)
-def _least_spark_width(width: int, held: TopicColumnWidths, sorted_by: str) -> int:
+def _least_spark_width(width: int, widths: TopicColumnWidths, sorted_by: str) -> int:
     """Return the width that leaves room for a mark, or less if that alone would cost the sizes or the sparklines."""
-    _, *others = columns(0, held)
+    _, *others = columns(0, widths)
     kept = [spec for spec in others if not spec.rank]
     name_width = LONG_NAME
     if extra := [spec for spec in others if spec.rank and spec.key == sorted_by]:
         kept = [spec for spec in kept if not spec.yields_to_names] + extra
         name_width = READABLE_WIDTH + len("↓")
-    needed = min(held.name, name_width) + sum(spec.narrowest_width + GAP for spec in kept)
+    needed = min(widths.name, name_width) + sum(spec.narrowest_width + GAP for spec in kept)
     free = width - GUTTER - _SCROLLBAR - needed - GAP
     if width < _STANDARD_TERMINAL or free >= IN_TABLES.narrow:
         return max(IN_TABLES.narrow, min(free, _LEAST.at(width)))

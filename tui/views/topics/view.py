@@ -462,17 +462,17 @@ class TopicsView(DetailedTableView):
         )
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        held = TopicColumnWidths.from_snapshot(self.state.snapshot)
-        specs = rows.columns(spark_width, held, shows_bytes=self._shows_bytes)
+        widths = TopicColumnWidths.from_snapshot(self.state.snapshot)
+        specs = rows.columns(spark_width, widths, shows_bytes=self._shows_bytes)
         drawn = self.state.rates.in_bytes if self._shows_bytes else self.state.rates
         sorted_by = RATE if self._shows_bytes else self.sort[0]
         return keeping_optional_columns(
-            with_span(specs, drawn, spark_width), self.available_width, held, sorted_by
+            with_span(specs, drawn, spark_width), self.available_width, widths, sorted_by
         )
 
     def _spark_width_at(self, width: int) -> int:
-        held = TopicColumnWidths.from_snapshot(self.state.snapshot)
-        return fitting_spark_width(width, held, self.sort[0], shows_bytes=self._shows_bytes)
+        widths = TopicColumnWidths.from_snapshot(self.state.snapshot)
+        return fitting_spark_width(width, widths, self.sort[0], shows_bytes=self._shows_bytes)
 
     def _matcher(self) -> Matcher:
         matcher = super()._matcher()

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from ktui.adapters.groups.activity.progress import REPEATS
 
 
-class Ground(NamedTuple):
+class CommitLag(NamedTuple):
     """The lag that a partition's commits have left. A commit falls between two samples, so that lag is a range."""
 
     committed: int
@@ -21,14 +21,14 @@ class Ground(NamedTuple):
     """The number of recent commits that certainly raised the lag, less those that cut it."""
 
     @classmethod
-    def first(cls, committed: int, end: int) -> Ground:
+    def first(cls, committed: int, end: int) -> CommitLag:
         return cls(committed, end, 0, end - committed)
 
     @property
     def is_losing(self) -> bool:
         return self.losses >= REPEATS
 
-    def after(self, committed: int, end: int) -> Ground:
+    def after(self, committed: int, end: int) -> CommitLag:
         """Return the state after a sample. A change too small to be certain adds up until it is."""
         if committed < self.committed:
             return self.first(committed, end)
@@ -37,7 +37,7 @@ class Ground(NamedTuple):
         least = self.end - committed
         most = end - committed
         if least > self.most_lag:
-            return Ground(committed, end, least, most, min(self.losses + 1, 2 * REPEATS))
+            return CommitLag(committed, end, least, most, min(self.losses + 1, 2 * REPEATS))
         if most < self.least_lag:
-            return Ground(committed, end, least, most, max(self.losses - 1, 0))
-        return Ground(committed, end, self.least_lag or least, min(self.most_lag, most), self.losses)
+            return CommitLag(committed, end, least, most, max(self.losses - 1, 0))
+        return CommitLag(committed, end, self.least_lag or least, min(self.most_lag, most), self.losses)
