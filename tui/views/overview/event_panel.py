@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterator
 from typing import Final, NamedTuple
 
+from ktui.adapters.cluster.displaced_leaders import count_displaced_leaders
 from ktui.adapters.past.model import DEFAULT_SPAN_S
 from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.timeline.kinds import EventKind
@@ -134,11 +135,11 @@ def _moved_leaders_line(facts: OverviewFacts, width: int) -> str:
     was_seen = any(
         EventKind.LEADER_MOVED in group.counts for group in facts.timeline.groups[-MAX_SCANNED_GROUPS:]
     )
+    if not is_fresh or was_seen or health.unhealthy or health.moving:
+        return ""
     # An outage takes all of a broker's leaders. A few non-preferred ones are normal, as after a reassignment.
-    has_lost_leaders = any(
-        share.leaders < health.not_preferred_leader for share in facts.snapshot.shares.values()
-    )
-    if not (is_fresh and has_lost_leaders) or was_seen or health.unhealthy or health.moving:
+    displaced = count_displaced_leaders(facts.snapshot.topics)
+    if not any(lost > facts.snapshot.shares[broker].leaders for broker, lost in displaced.items()):
         return ""
     key = facts.key("events")
     text = f"Earlier: leaders moved, possibly in an outage. Press {key} for more"

@@ -86,3 +86,9 @@ def test_only_a_broker_that_lost_its_leaders_suggests_an_outage(
         rows.append(partition(index, replicas, leader=replicas[index in displaced]))
     shown = facts(kraft([topic("orders", rows, moving=moving)]), timeline=timeline(), is_past_unknown=True)
     assert ("Earlier: leaders moved" in lines(event_panel(shown, 76, 1))[0]) is points
+
+
+def test_broker_that_only_follows_has_lost_no_leaders() -> None:
+    rows = [partition(index, [1, 2, 3], leader=1 if index else 2) for index in range(6)]
+    shown = facts(kraft([topic("orders", rows)]), timeline=timeline(), is_past_unknown=True)
+    assert "Earlier" not in lines(event_panel(shown, 76, 1))[0]
