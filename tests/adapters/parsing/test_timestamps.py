@@ -167,3 +167,7 @@ def test_a_timestamp_without_a_zone_is_local_wall_clock_time(zone: tzinfo) -> No
 def test_word_after_a_date_must_name_the_zone(text: str) -> None:
     with pytest.raises(ValueError, match="the local time zone is UTC"):
         parse_timestamp_ms(text, 1_800_000_000_000, UTC)
+
+
+def test_date_may_name_the_local_zone() -> None:
+    assert parse_timestamp_ms("2026-01-01 CET", 1_800_000_000_000, BERLIN) == 1_767_222_000_000
