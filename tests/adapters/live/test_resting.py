@@ -229,7 +229,7 @@ def test_rest_continues_while_topics_replace_each_other_on_the_screen(
     console.run(scenario)
 
 
-@pytest.mark.parametrize("phase", range(rest.REST_PERIOD_S))
+@pytest.mark.parametrize("phase", range(5))  # The records before the surge repeat every five seconds.
 def test_surge_on_a_quiet_topic_shows_in_full_at_most_a_second_later(phase: int) -> None:
     def delay_s(*, rests: bool) -> float:
         with pytest.MonkeyPatch.context() as monkeypatch:
