@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any, Final
+from typing import Final
 
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.metadata_log.follower import LogFollower
-from ktui.adapters.metadata_log.source import MetadataLogSource
 from ktui.adapters.metadata_log.window import LogWindow, WindowReader
 from ktui.adapters.past.log_assignments import EarlierAssignments
 from ktui.adapters.past.log_events import LogEvents
@@ -18,32 +16,6 @@ from ktui.adapters.past.model import EventHistory, PastQuery, PastSource, Source
 
 _KEEPS_EPOCH_ON_SHRINK: Final = 12
 """The level of metadata.version 3.6-IV0. Before it, every ISR shrink names the leader again."""
-_FIRST_LOAD_POLL_S: Final = 0.1
-
-
-async def read_log(cluster: LiveCluster[Any], query: PastQuery) -> EventHistory:
-    """Return the past from the cluster's metadata log source. Raises AdapterError."""
-    source = next(each for each in cluster.sources if isinstance(each, MetadataLogSource))
-    while cluster.poll.state.log.is_pending:  # noqa: ASYNC110 - the source gives up by itself
-        await asyncio.sleep(_FIRST_LOAD_POLL_S)
-    if source.follower.first_load is None:
-        raise SourceUnavailableError(source.fault or "it has not been loaded")
-    return await read_before(source.follower, query)
-
-
-async def read_log_once(cluster: LiveCluster[Any], query: PastQuery) -> EventHistory:
-    """Return the past from the metadata log, also if the cluster does not follow it. Raises AdapterError.
-
-    This needs ClusterAction, so call it only at the user's request. A failure is not retried.
-    """
-    if cluster.target.live_log:
-        return await read_log(cluster, query)
-    follower = MetadataLogSource(cluster.poll.state).follower
-    await follower.load(lambda events: None)  # Polling remains the source of the present.
-    past = await read_before(follower, query)
-    if past.notes and past.begins_at >= past.ends_at:  # What is left of the log is newer than the console.
-        raise SourceUnavailableError(past.notes[0])
-    return past
 
 
 async def read_before(follower: LogFollower, query: PastQuery) -> EventHistory:

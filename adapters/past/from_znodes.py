@@ -5,39 +5,21 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncIterator, Sequence
-from typing import Any, Final
+from typing import Final
 
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.live.connect import LiveCluster
-from ktui.adapters.past.model import EventHistory, PastQuery, PastSource, SourceUnavailableError
+from ktui.adapters.past.model import EventHistory, PastQuery, PastSource
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.incident_tracker import MAX_GAP_S
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.adapters.timeline.timeline import Timeline
 from ktui.adapters.zookeeper.config_branch import has_first_configs
-from ktui.adapters.zookeeper.configs.access import RESPONSE_TIMEOUT_S, SourceAccess
 from ktui.adapters.zookeeper.connection.protocol import ZkSession
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, ZNode, decode_nodes
 from ktui.adapters.zookeeper.decode import BROKER_IDS, CONFIG, CONTROLLER, parse_controller
 
 _UNKNOWN: Final = ("downtime", "leader moves", "deleted topics", "earlier changes")
 _BATCH: Final = 1_000
-
-
-async def read_zookeeper(
-    cluster: LiveCluster[Any], snapshot: ClusterSnapshot, query: PastQuery
-) -> EventHistory:
-    """Return the past through the session that the cluster already has. Raises AdapterError or TimeoutError."""
-    if cluster.zookeeper is not None:
-        session = await SourceAccess(cluster.zookeeper, snapshot.cluster_id).session()
-    else:
-        assert cluster.poll.config_source is not None
-        session = await cluster.poll.config_source.session()
-    if session is None:
-        raise SourceUnavailableError("ktui has no session with it")
-    timeout_s = RESPONSE_TIMEOUT_S + cluster.pool.network.allowance_s(None)
-    return await read_znodes(session, [topic.name for topic in snapshot.topics], query, timeout_s)
 
 
 async def read_znodes(

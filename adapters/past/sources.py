@@ -1,52 +1,45 @@
-"""Chooses the source of the past."""
+"""Reads the events from before ktui connected, from the best source that this cluster has."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.connect import LiveCluster
-from ktui.adapters.past.model import EventHistory, PastQuery
+from ktui.adapters.past.model import EventHistory, PastQuery, SourceUnavailableError
+lazy from ktui.adapters.metadata_log.source import MetadataLogSource
+lazy from ktui.adapters.past.from_log import read_before
+lazy from ktui.adapters.past.from_znodes import read_znodes
+lazy from ktui.adapters.zookeeper.configs.access import RESPONSE_TIMEOUT_S, SourceAccess
 
-FindRecordings = Callable[[], Path | None]
-"""A function that returns the directory in which the cluster is recorded, if any. It may raise AdapterError."""
+type ReadRecorded = Callable[[str | None, PastQuery], EventHistory | None]
+"""A function that plays the recording of the cluster with this ID, if there is one. It may raise AdapterError."""
+
+_FIRST_LOAD_POLL_S: Final = 0.1
 
 
 async def read_past(
-    cluster: LiveCluster[Any], snapshot: ClusterSnapshot, query: PastQuery, find_recordings: FindRecordings
+    cluster: LiveCluster[Any], snapshot: ClusterSnapshot, query: PastQuery, read_recorded: ReadRecorded
 ) -> EventHistory:
     """Return the past from the metadata log, else a recording, else ZooKeeper, or else a past without a source."""
 
-    # Each source is imported on use, because most consoles need none or one of them.
     async def log() -> EventHistory | None:
         if not cluster.target.live_log or snapshot.mode is Mode.ZOOKEEPER:
             return None
-        from ktui.adapters.past.from_log import read_log
-
-        return await read_log(cluster, query)
-
-    def recording() -> EventHistory | None:
-        if (directory := find_recordings()) is None:
-            return None
-        from ktui.adapters.past.from_recording import read_recording
-
-        return read_recording(directory, snapshot.cluster_id, query)
+        return await _read_log(cluster, query)
 
     async def znodes() -> EventHistory | None:
         if snapshot.mode is not Mode.ZOOKEEPER:
             return None
-        from ktui.adapters.past.from_znodes import read_zookeeper
-
-        return await read_zookeeper(cluster, snapshot, query)
+        return await _read_zookeeper(cluster, snapshot, query)
 
     readers: dict[str, Callable[[], Awaitable[EventHistory | None]]] = {
         "the metadata log": log,
-        "the recording": lambda: asyncio.to_thread(recording),
+        "the recording": lambda: asyncio.to_thread(read_recorded, snapshot.cluster_id, query),
         "ZooKeeper": znodes,
     }
     failures: list[str] = []
@@ -84,3 +77,43 @@ async def with_epoch_hint(
     except AdapterError as error:
         return replace(past, notes=(*past.notes, f"cannot use leader epochs: {error}"))
     return replace(hint, notes=(*hint.notes, *past.notes))
+
+
+async def _read_log(cluster: LiveCluster[Any], query: PastQuery) -> EventHistory:
+    """Return the past from the cluster's metadata log source. Raises AdapterError."""
+    source = next(each for each in cluster.sources if isinstance(each, MetadataLogSource))
+    while cluster.poll.state.log.is_pending:  # noqa: ASYNC110 - the source gives up by itself
+        await asyncio.sleep(_FIRST_LOAD_POLL_S)
+    if source.follower.first_load is None:
+        raise SourceUnavailableError(source.fault or "it has not been loaded")
+    return await read_before(source.follower, query)
+
+
+async def read_log_once(cluster: LiveCluster[Any], query: PastQuery) -> EventHistory:
+    """Return the past from the metadata log, also if the cluster does not follow it. Raises AdapterError.
+
+    This needs ClusterAction, so call it only at the user's request. A failure is not retried.
+    """
+    if cluster.target.live_log:
+        return await _read_log(cluster, query)
+    follower = MetadataLogSource(cluster.poll.state).follower
+    await follower.load(lambda events: None)  # Polling remains the source of the present.
+    past = await read_before(follower, query)
+    if past.notes and past.begins_at >= past.ends_at:  # What is left of the log is newer than the console.
+        raise SourceUnavailableError(past.notes[0])
+    return past
+
+
+async def _read_zookeeper(
+    cluster: LiveCluster[Any], snapshot: ClusterSnapshot, query: PastQuery
+) -> EventHistory:
+    """Return the past through the session that the cluster already has. Raises AdapterError or TimeoutError."""
+    if cluster.zookeeper is not None:
+        session = await SourceAccess(cluster.zookeeper, snapshot.cluster_id).session()
+    else:
+        assert cluster.poll.config_source is not None
+        session = await cluster.poll.config_source.session()
+    if session is None:
+        raise SourceUnavailableError("ktui has no session with it")
+    timeout_s = RESPONSE_TIMEOUT_S + cluster.pool.network.allowance_s(None)
+    return await read_znodes(session, [topic.name for topic in snapshot.topics], query, timeout_s)

@@ -14,8 +14,8 @@ from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.cluster.events import SourceName
-from ktui.adapters.past.from_log import read_log_once
 from ktui.adapters.past.model import PastQuery
+from ktui.adapters.past.sources import read_log_once
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from ktui.adapters.timeline.kinds import EventKind

@@ -13,7 +13,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.past.model import EventHistory, PastQuery, PastSource
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.tui.console.feed import FeedPort
-from ktui.tui.console.recordings import profile_recording_directory
+from ktui.tui.console.recordings import read_recorded_events
 from ktui.tui.console.saved.history import JoinedPast, join_past, with_history
 from ktui.tui.console.saved.memory import ConsoleMemory
 from ktui.tui.console.settings import ConsoleSettings
@@ -148,12 +148,12 @@ class PastEvents:
             return
         history = self._memory.history
         periods = self._memory.periods
-        find_recordings = partial(profile_recording_directory, self._name)
+        read_recorded = partial(read_recorded_events, self._name)
 
         async def load(cluster: LiveCluster) -> tuple[EventHistory, JoinedPast]:
             from ktui.adapters.past.sources import read_past, with_epoch_hint
 
-            result = past or await read_past(cluster, current, query, find_recordings)
+            result = past or await read_past(cluster, current, query, read_recorded)
             if wants_hint:
                 result = await with_epoch_hint(result, cluster, first)
             return result, await asyncio.to_thread(join_past, history, periods, result)
@@ -167,7 +167,7 @@ class PastEvents:
         periods = self._memory.periods
 
         async def load(cluster: LiveCluster) -> tuple[EventHistory, JoinedPast]:
-            from ktui.adapters.past.from_log import read_log_once
+            from ktui.adapters.past.sources import read_log_once
 
             result = await read_log_once(cluster, query)
             return result, await asyncio.to_thread(join_past, history, periods, result)

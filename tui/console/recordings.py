@@ -11,6 +11,8 @@ from ktui.adapters.recordings.playback_status import PlaybackStatus
 from ktui.frozen import frozen
 from ktui.tui.text.replay import out_of_range_message, parse_seek_target
 from ktui.tui.text.times import TimeFormatter
+lazy from ktui.adapters.past.from_recording import read_recording
+lazy from ktui.adapters.past.model import EventHistory, PastQuery
 
 if TYPE_CHECKING:
     from ktui.adapters.recordings.player import Player
@@ -67,3 +69,9 @@ def open_recording_at(
             f"view the recording anyway, run: ktui replay {shlex.quote(str(directory))}"
         )
     return OpenedRecording(player, out_of_range_message(at, playing, times))
+
+
+def read_recorded_events(name: str, cluster_id: str | None, query: PastQuery) -> EventHistory | None:
+    """Return the past events from a profile's recording, or None if it has none. This blocks. Raises AdapterError."""
+    directory = profile_recording_directory(name)
+    return None if directory is None else read_recording(directory, cluster_id, query)

@@ -16,6 +16,7 @@ from ktui.tui.screen_names import ScreenName
 lazy from ktui.tui.views.chart.view import ChartView
 lazy from ktui.tui.views.mirror.view import MirrorView
 lazy from ktui.tui.views.prefixes.view import PrefixesView
+lazy from ktui.tui.views.produce import produce
 lazy from ktui.tui.views.review.view import ReviewView
 lazy from ktui.tui.views.topic.view import TopicView
 lazy from ktui.tui.views.topics import backups, changes, demo_dialogs
@@ -237,7 +238,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 opens=lambda: changes.delete, opens_in_demo=lambda: demo_dialogs.delete,
                 is_local=True, where=_SELECT, keywords="delete topic"),
         Command("produce", "P", "produce", "produce a record to the topic", HelpGroup.CHANGING,
-                aliases=("produce",), argument=TOPIC, operation="produce", opens=lambda: changes.produce,
+                aliases=("produce",), argument=TOPIC, operation="produce", opens=lambda: produce,
                 needs_topic=True, where=_SELECT,
                 keywords="publish, send record, write record, test record, console producer, send tombstone, "
                 "produce with headers, produce with key, produce to partition, produce avro, produce json, "

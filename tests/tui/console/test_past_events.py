@@ -13,7 +13,7 @@ from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.past import from_log, sources
+from ktui.adapters.past import sources
 from ktui.adapters.past.model import EventHistory, PastSource
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.timeline.entries import TimelineEntry
@@ -164,7 +164,7 @@ def serve_log(monkeypatch: pytest.MonkeyPatch, calls: list[str], result: EventHi
             raise result
         return result
 
-    monkeypatch.setattr(from_log, "read_log_once", read_log_once)
+    monkeypatch.setattr(sources, "read_log_once", read_log_once)
 
 
 async def read_log(running: Console, command: str = "read-log") -> None:

@@ -58,14 +58,14 @@ async def _print_past(target: ConnectionConfig, since: float, *, as_json: bool) 
     from ktui.adapters.polling.scope import WHOLE_CLUSTER
     from ktui.tui.cli.cluster.event_lines import MAX_LINES_PER_WRITE, past_json_lines, past_text_lines
     from ktui.tui.cli.console import primary_address
-    from ktui.tui.console.recordings import profile_recording_directory
+    from ktui.tui.console.recordings import read_recorded_events
     from ktui.tui.text.past_events import full_history_advice
 
-    find_recordings = partial(profile_recording_directory, target.name or primary_address(target))
+    read_recorded = partial(read_recorded_events, target.name or primary_address(target))
     async with open_cluster(target, with_timeline=False, scope=WHOLE_CLUSTER) as cluster:
         snapshot = require_topics(await cluster.snapshot())
         query = PastQuery(now := time.time(), now - since, _RECORDING_CPU_S)
-        past = await read_past(cluster.live, snapshot, query, find_recordings)
+        past = await read_past(cluster.live, snapshot, query, read_recorded)
         past = await with_epoch_hint(past, cluster.live, snapshot)
     output = AsyncStdout()
     lines = past_json_lines(past) if as_json else past_text_lines(past)

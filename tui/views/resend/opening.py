@@ -12,9 +12,9 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost
 from ktui.tui.resources.records import SelectedRecord
+from ktui.tui.views.produce import produce
 from ktui.tui.views.resend.form import ResendForm
 from ktui.tui.views.tail.read_options import create_decoder
-from ktui.tui.views.topics.changes import produce
 
 NO_RECORD: Final = "No record is selected. To produce a new record, type :produce TOPIC."
 

@@ -1,4 +1,4 @@
-"""Opens the dialogs that create, change, delete and produce to topics. Each command runs in a worker."""
+"""Opens the dialogs that create, change and delete topics. Each command runs in a worker."""
 
 from __future__ import annotations
 
@@ -27,7 +27,6 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_form import input_spec
 from ktui.tui.dialogs.form_flow import RETRY_HINT, run_form_flow
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
-from ktui.tui.dialogs.records.produce_form import ProduceForm
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.sanitise import safe
@@ -125,18 +124,6 @@ async def _wait_for_topic(state: ConsoleState, name: str) -> None:
         if state.newest.topics.get(name) is not None:
             return
         await asyncio.sleep(POLL_INTERVAL_S)
-
-
-async def produce(app: DialogHost, chosen: Selection) -> None:
-    """Open the form that produces a record to the selected topic, and report where it was written."""
-    state = app.state
-    topic = chosen.topic or ""
-    if state.newest.is_loaded and state.newest.topics.get(topic) is None:
-        app.refuse(f"Topic {topic} does not exist in this cluster.")
-        return
-    form = ProduceForm(state, topic)
-    if await app.push_screen_wait(form) is not None:
-        app.show_notification(form.message)
 
 
 async def delete(app: DialogHost, chosen: Selection) -> None:
