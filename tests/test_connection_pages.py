@@ -10,20 +10,20 @@ from typing import Final
 import click
 import pytest
 
-from ktui.adapters.authentication import client_properties
-from ktui.adapters.authentication.client_properties import read_security
-from ktui.adapters.authentication.msk_iam import aws_region
-from ktui.adapters.authentication.security import (
+from ktui.adapters.client.authentication import client_properties
+from ktui.adapters.client.authentication.client_properties import read_security
+from ktui.adapters.client.authentication.msk_iam import aws_region
+from ktui.adapters.client.authentication.security import (
     AwsLogin,
     KerberosLogin,
     OAuthLogin,
     PasswordLogin,
     Security,
 )
-from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.client.authentication.tls import create_ssl_context
 from ktui.adapters.client.connections.socket_opener import apply_address_overrides
+from ktui.adapters.client.tunnels.parse import parse_via
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.zookeeper.connection.zk_config import read_zk_config
 from ktui.tui.cli.root import command_line
 from ktui.tui.profiles.config import read_config

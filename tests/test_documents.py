@@ -14,9 +14,9 @@ from typing import Final
 import click
 import pytest
 
-from ktui.adapters.alerts.causes import PENDING_PERIODS_S
 from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
+from ktui.adapters.watch.alerts.causes import PENDING_PERIODS_S
 from ktui.tui.actions.commands import COMMANDS
 from ktui.tui.cells.lag_cells import NO_MEMBERS, STATUS_WORDS
 from ktui.tui.cli.root import command_line

@@ -30,12 +30,12 @@ main()
 """
 RUN_KTUI_TO_ITS_END = RUN_KTUI_TO_ITS_HELP.replace("sys.exit(code)", "sys.exit(0)")
 UNUSED_BY_ONE_SHOT_COMMANDS = (
-    "adapters.timeline", "adapters.live.state_publisher", "adapters.rates.snapshot", "adapters.rates.sampling",
+    "adapters.events", "adapters.live.state_publisher", "adapters.rates.snapshot", "adapters.rates.sampling",
     "adapters.records",
     "adapters.changes.topic_spec", "adapters.changes.executor", "adapters.changes.operations",
     "adapters.common.masking",
-    "adapters.authentication.client_properties", "tui.actions", "tui.resources", "tui.views.groups",
-    "adapters.authentication.kerberos", "adapters.placement", "adapters.safe_to_stop",
+    "adapters.client.authentication.client_properties", "tui.actions", "tui.resources", "tui.views.groups",
+    "adapters.client.authentication.kerberos", "adapters.partitions", "adapters.brokers.safe_to_stop",
 )  # fmt: skip
 START_FEED = """
 import asyncio, os, sys
@@ -51,7 +51,7 @@ with feed.metadata_first():
     let_tasks_start()
 """
 OTHER_CHECKS = tuple(
-    f"ktui.adapters.{name}.poller" for name in ("groups", "transactions", "latency", "mirror")
+    f"ktui.adapters.{name}.poller" for name in ("groups", "transactions", "brokers.latency", "mirror")
 )
 HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
@@ -103,7 +103,7 @@ def test_overview_screen_imports_no_code_for_tailing_or_for_changing_the_cluster
     )
     assert {name for name in loaded if name.startswith("ktui.adapters.changes.operations")} == set()
     assert loaded.isdisjoint(
-        ("ktui.tui.dialogs.opening", "ktui.tui.views.tail.view", "ktui.adapters.changes.executor")
+        ("ktui.tui.dialogs.opening", "ktui.tui.views.records.tail.view", "ktui.adapters.changes.executor")
     )
 
 
@@ -114,7 +114,9 @@ def test_preloading_imports_the_numbered_screens_but_no_rare_screen_or_operation
     )
     assert {load_view_class(screen.name).__module__ for screen in NUMBERED} <= loaded
     assert "ktui.tui.dialogs.change_dialog" in loaded
-    assert loaded.isdisjoint(f"ktui.tui.views.{name}.view" for name in ("review", "upgrade", "schemas"))
+    assert loaded.isdisjoint(
+        f"ktui.tui.views.{name}.view" for name in ("topics.review", "upgrades", "schemas")
+    )
     assert loaded.isdisjoint(("ktui.adapters.changes.operations", "msgspec", "plotext", "kazoo", "kio"))
     assert count_own(loaded) < PRELOADED_MODULES
 
@@ -176,7 +178,7 @@ def test_adapters_and_widgets_import_nothing_from_other_layers(
 
 
 def test_status_command_does_not_import_adapters_that_it_does_not_need() -> None:
-    _, loaded = loaded_by(f"import ktui.adapters.live.oneshot, ktui.tui.cli.cluster.status; {REPORT}")
+    _, loaded = loaded_by(f"import ktui.adapters.live.oneshot, ktui.tui.cli.status.command; {REPORT}")
     for part in ("changes.executor", "rates.sampling", "records"):
         assert not {name for name in loaded if name.startswith(f"ktui.adapters.{part}")}, part
 
@@ -205,7 +207,7 @@ def test_cli_command_imports_only_the_modules_that_it_uses(
     command: str, also_unused: tuple[str, ...]
 ) -> None:
     # The refused connection ends the command early, so the modules that print a status are imported here.
-    printers = "from ktui.tui.cli.cluster import status_json, status_text, status_problems as status_wrong\n"
+    printers = "from ktui.tui.cli.status import json, problems, text\n"
     program = printers * (command == "status") + RUN_KTUI_TO_ITS_END
     _, loaded = loaded_by(program, *command.split(), "-b", closed_port())
     assert "ktui.adapters.live.snapshot_reducer" in loaded

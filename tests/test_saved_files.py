@@ -9,21 +9,21 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.authentication.client_properties import read_security
-from ktui.adapters.authentication.oauth import TokenError
-from ktui.adapters.authentication.security import (
+from ktui.adapters.changes.groups.offsets_file import read_offsets
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.changes.topics.delete_records_file import read_cutoffs
+from ktui.adapters.client.authentication.client_properties import read_security
+from ktui.adapters.client.authentication.oauth import TokenError
+from ktui.adapters.client.authentication.security import (
     Mechanism,
     OAuthLogin,
     PasswordLogin,
     Security,
     SecurityProtocol,
 )
-from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
-from ktui.adapters.changes.groups.offsets_file import read_offsets
-from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui.adapters.changes.topic_spec import CreateTopic
-from ktui.adapters.changes.topics.definition import load_definition
-from ktui.adapters.changes.topics.delete_records_file import read_cutoffs
+from ktui.adapters.client.authentication.token_endpoint import fetch_oauth_token
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile
@@ -36,8 +36,8 @@ from ktui.adapters.records.decoding.protobuf import create_reader
 from ktui.adapters.records.decoding.schema_files import read_schema
 from ktui.adapters.schemas.difference import parse_schema_fields
 from ktui.adapters.schemas.field import SchemaField
-from ktui.adapters.topic_files.model import DeclaredTopic
-from ktui.adapters.topic_files.reading import read_topic_files
+from ktui.adapters.topics.files.model import DeclaredTopic
+from ktui.adapters.topics.files.reading import read_topic_files
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, read_zk_config
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 from ktui.tui.profiles.config import read_config

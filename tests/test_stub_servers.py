@@ -14,8 +14,8 @@ import pytest
 
 from tests.adapters.client.connections.sasl_stubs import another_endpoint
 from tests.adapters.client.connections.stub import Stub, running, tcp_server
+from tests.adapters.client.http.http_stub import server_tls, serving
 from tests.adapters.connectors.stub_worker import StubWorker
-from tests.adapters.http.http_stub import server_tls, serving
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.adapters.zookeeper.server import FakeServer

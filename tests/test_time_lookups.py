@@ -20,7 +20,7 @@ FORWARDERS = {
     "adapters/rates/past/pacing.py:_send": "sends what TimeLookup asks for, at the broker's pace",
     "adapters/records/reading/lookup.py:records_at_time": "sends what TimeLookup asks for, on the tail's lane",
     "adapters/records/reading/lookup.py:_list_leader_offsets": "serves `offsets`, whose callers are checked",
-    "adapters/review/offsets.py:search": "passes on an OffsetSpec, and gives times to TimeLookup",
+    "adapters/topics/review/offsets.py:search": "passes on an OffsetSpec, and gives times to TimeLookup",
 }
 
 

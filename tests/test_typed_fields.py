@@ -16,9 +16,9 @@ from ktui.adapters.changes.reassignments.request import parse_assignments, parse
 from ktui.adapters.changes.topic_spec import parse_assignment, parse_configs, to_broker_value
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.durations import parse_duration_ms
-from ktui.adapters.parsing.fields import FieldTimeContext, parse_field_value
-from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.common.parsing.durations import parse_duration_ms
+from ktui.adapters.common.parsing.fields import FieldTimeContext, parse_field_value
+from ktui.adapters.common.parsing.sizes import parse_size_bytes
 from ktui.adapters.records.filters.operands import parse_partition_list
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset, parse_start
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble

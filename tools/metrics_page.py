@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.metrics import exporter, groups, mirrors, topics
-from ktui.adapters.metrics.text import MetricFamily
 from ktui.adapters.watch import watcher
+from ktui.adapters.watch.metrics import exporter, groups, mirrors, topics
+from ktui.adapters.watch.metrics.text import MetricFamily
 
 _MODULES: Final = (exporter, groups, mirrors, topics, watcher)
 _START: Final = "<!-- metrics: python3 dev.py man -->\n"

@@ -25,5 +25,5 @@ The operation's `apply` returns `ChangeEvidence`, from which only the executor d
   is known, a connection has the masks of all enforcing profiles. A command that reads records gets them from
   `tui/cli/guarded_clusters.py`.
 - Advice never names a change that its plan would refuse. `adapters/live/feasible_steps.py` replaces such a step in
-  the problem list, using the plans' own conditions, such as `adapters/placement/preconditions.py`.
+  the problem list, using the plans' own conditions, such as `adapters/partitions/preconditions.py`.
 """

@@ -10,18 +10,6 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.backups.backup import (
-    BackupOptions,
-    BackupResult,
-    back_up_topic,
-    backup_warnings,
-    check_space,
-    check_topic,
-    default_file_name,
-)
-from ktui.adapters.backups.final_offsets import save_final_offsets
-from ktui.adapters.backups.group_offsets import read_topic_groups
-from ktui.adapters.backups.verification import Progress, verify_backup
 from ktui.adapters.changes.disputes import describe_on_all_brokers
 from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
@@ -47,6 +35,18 @@ from ktui.adapters.common.state_directory import (
     make_private_directory,
 )
 from ktui.adapters.common.suggestions import STATUS
+from ktui.adapters.topics.backups.backup import (
+    BackupOptions,
+    BackupResult,
+    back_up_topic,
+    backup_warnings,
+    check_space,
+    check_topic,
+    default_file_name,
+)
+from ktui.adapters.topics.backups.final_offsets import save_final_offsets
+from ktui.adapters.topics.backups.group_offsets import read_topic_groups
+from ktui.adapters.topics.backups.verification import Progress, verify_backup
 
 _OVERRIDE: Final = "To accept the risk of losing records, delete the topic without a backup."
 

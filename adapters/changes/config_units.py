@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.client.requests.topic_defaults import PARENTS
-from ktui.adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.common.parsing.duration_text import format_exact_duration
 
 PURGE_MS: Final = 60_000
 """A retention time below this empties a topic, and is often a number in the wrong unit."""

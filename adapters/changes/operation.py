@@ -41,10 +41,10 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.common.parsing.fields import AnyField, Field, Values
 from ktui.adapters.common.state_directory import (
     default_state_directory,
 )
-from ktui.adapters.parsing.fields import AnyField, Field, Values
 from ktui.adapters.polling.scope import CHANGE, LIVE, Scope
 from ktui.frozen import frozen
 

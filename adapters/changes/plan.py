@@ -15,7 +15,7 @@ from ktui.adapters.changes.preconditions import Preconditions
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Concentration
+from ktui.adapters.partitions.model import DEFAULT_LIMIT, BrokerUsage, Concentration
 from ktui.frozen import frozen
 
 

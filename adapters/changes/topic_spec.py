@@ -13,13 +13,13 @@ from ktui.adapters.changes.config_units import Meant
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import java_trim
-from ktui.adapters.parsing.durations import parse_duration_ms
-from ktui.adapters.parsing.fields import FieldTimeContext
-from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.common.parsing.durations import parse_duration_ms
+from ktui.adapters.common.parsing.fields import FieldTimeContext
+from ktui.adapters.common.parsing.sizes import parse_size_bytes
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui.adapters.backups.backup import BackupOptions
+    from ktui.adapters.topics.backups.backup import BackupOptions
 
 MAX_INT32: Final = 2**31 - 1
 MAX_INT16: Final = 2**15 - 1

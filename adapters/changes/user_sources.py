@@ -13,8 +13,8 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.shared_reads import MAX_CHECK_AGE_S
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.polling.scope import Scope
-from ktui.adapters.topic_users.groups import MAX_TOPICS_TO_FIND, SharedGroupScan
-from ktui.adapters.topic_users.sources import UserSources
+from ktui.adapters.topics.users.groups import MAX_TOPICS_TO_FIND, SharedGroupScan
+from ktui.adapters.topics.users.sources import UserSources
 
 _PLANNING: ContextVar[tuple[PlanContext, Scope, list[UserSources]]] = ContextVar("_PLANNING")
 _SHARED: ContextVar[list[UserSources]] = ContextVar("_SHARED")

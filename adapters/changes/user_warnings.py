@@ -12,11 +12,11 @@ from ktui.adapters.changes.user_sources import group_scans, user_sources
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.cluster.mirror_topics import MirrorLog
 from ktui.adapters.common.formats import counted, first_few, plural
-from ktui.adapters.parsing.timestamps import iso_utc
-from ktui.adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
-from ktui.adapters.topic_users.names import CHANGELOG, REPARTITION
-from ktui.adapters.topic_users.search import UserSearch
-from ktui.adapters.topic_users.wording import gap_text, user_name
+from ktui.adapters.common.parsing.timestamps import iso_utc
+from ktui.adapters.topics.users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
+from ktui.adapters.topics.users.names import CHANGELOG, REPARTITION
+from ktui.adapters.topics.users.search import UserSearch
+from ktui.adapters.topics.users.wording import gap_text, user_name
 
 _MAX_NAMES: Final = 3
 _STALE_SYNC_S: Final = 3_600

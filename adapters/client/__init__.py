@@ -6,7 +6,8 @@ controller or any broker, selects the lane (`lanes.py`) and decides what may be 
 the values that they take and return.
 
 Below them, `requests/` encodes and decodes single requests, `batches/` handles record batches, `connections/` has
-the pool, and `protocol/` has the wire types and error codes. This module imports nothing, to keep start-up fast.
+the pool, and `protocol/` has the wire types and error codes. `authentication/` and `tunnels/` also serve ZooKeeper and
+`http/`, the client for all other servers. This module imports nothing, to keep start-up fast.
 
 `KafkaClient` is a stateless view of the connection pool, so create one where you need it. Operations get theirs from
 `BrokerAdmin.client`. The client routes and retries. A request function only encodes, sends over a `Link`, and

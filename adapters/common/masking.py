@@ -19,9 +19,9 @@ from ktui.adapters.common.exact_json import (
     parse_json,
     parse_json_last_wins,
 )
+from ktui.adapters.common.parsing.json_field_syntax import parse_field_path
+from ktui.adapters.common.parsing.json_fields import PathStep, RecursiveStep, WildcardStep
 from ktui.adapters.common.topic_patterns import matches
-from ktui.adapters.parsing.json_field_syntax import parse_field_path
-from ktui.adapters.parsing.json_fields import PathStep, RecursiveStep, WildcardStep
 from ktui.frozen import frozen
 
 MASK: Final = "***"

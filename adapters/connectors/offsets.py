@@ -8,11 +8,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
+from ktui.adapters.client.tunnels.redaction import redact_url_credentials
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 from ktui.adapters.connectors.secrets import mask_credentials
-from ktui.adapters.tunnels.redaction import redact_url_credentials
 from ktui.frozen import frozen
 
 _TOPIC = "kafka_topic"

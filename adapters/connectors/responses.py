@@ -8,6 +8,7 @@ from collections.abc import Collection, Mapping
 from functools import cache
 from typing import Any, Final
 
+from ktui.adapters.client.http.errors import HttpError, Outcome
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -20,7 +21,6 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.connectors.model import FAILED, SINK, UNASSIGNED, Connector, ConnectorTask
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
 from ktui.adapters.connectors.topic_pattern import topic_pattern
-from ktui.adapters.http.errors import HttpError, Outcome
 
 REBALANCING: Final = "REBALANCING"
 NO_SUCH_CLASS: Final = "Failed to find any class"

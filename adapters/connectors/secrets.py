@@ -7,9 +7,9 @@ from collections.abc import Collection, Mapping
 from functools import lru_cache
 from typing import Any, Final
 
+from ktui.adapters.client.tunnels.redaction import redact_url_credentials
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.tunnels.redaction import redact_url_credentials
 
 _SECRET_NAME_PATTERN: Final = (
     r"passw|passphrase|pwd|secret|token|credential|jaas|authorization|cookie|user[._-]?info|keystore[._-]?key"

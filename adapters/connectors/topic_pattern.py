@@ -6,7 +6,7 @@ import re
 from functools import lru_cache
 from typing import Final
 
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError, safe_search
+from ktui.adapters.common.parsing.safe_regex import RegexTimeoutError, safe_search
 
 _FLAGS: Final = re.compile(r"\A(?:\(\?[a-z]+\))?")
 

@@ -14,8 +14,11 @@ from functools import partial
 from typing import Any, Final, NamedTuple
 from urllib.parse import quote
 
-from ktui.adapters.authentication.security import CONNECT_HOST_CHECK, TlsSettings
-from ktui.adapters.authentication.tls import create_https_context
+from ktui.adapters.client.authentication.security import CONNECT_HOST_CHECK, TlsSettings
+from ktui.adapters.client.authentication.tls import create_https_context
+from ktui.adapters.client.http.client import HttpClient
+from ktui.adapters.client.http.errors import HttpError
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import (
@@ -45,9 +48,6 @@ from ktui.adapters.connectors.responses import (
     worker_http_error,
 )
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
-from ktui.adapters.http.client import HttpClient
-from ktui.adapters.http.errors import HttpError
-from ktui.adapters.tunnels.tunnel import Tunnel
 
 PasswordLookup = Callable[[str], frozenset[str] | None]
 """A function that returns the config names a connector class declares as passwords, or None if that is unavailable."""

@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.blocking.policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.tunnels import login_gate
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import ClusterSource
 from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
@@ -27,19 +28,18 @@ from ktui.adapters.live.supervision import supervise, supervise_watch
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
 from ktui.adapters.polling.scope import LIVE, Scope
-from ktui.adapters.tunnels import login_gate
 
 if TYPE_CHECKING:
+    from ktui.adapters.brokers.latency.poller import LatencyPoller
     from ktui.adapters.changes.executor import ChangeExecutor
     from ktui.adapters.changes.log_level_timers import LogLevelTimers
     from ktui.adapters.connectors.model import Connector
     from ktui.adapters.connectors.poller import ConnectorPollerGroup
     from ktui.adapters.connectors.state_times import InstanceId
     from ktui.adapters.groups.poller import GroupPoller
-    from ktui.adapters.latency.poller import LatencyPoller
+    from ktui.adapters.kraft.source import MetadataLogSource
     from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
     from ktui.adapters.live.state_publisher import StatePublisher
-    from ktui.adapters.metadata_log.source import MetadataLogSource
     from ktui.adapters.transactions.poller import TransactionPoller
     from ktui.adapters.zookeeper.connection.protocol import ZkSession
     from ktui.adapters.zookeeper.source import ZooKeeperSource
@@ -201,7 +201,7 @@ class LiveCluster[Maker: SnapshotPublisher = StatePublisher]:
         )
 
     def _create_latency_poller(self) -> LatencyPoller:
-        from ktui.adapters.latency.poller import LatencyPoller
+        from ktui.adapters.brokers.latency.poller import LatencyPoller
 
         return LatencyPoller(
             self.poll.state,
@@ -479,6 +479,6 @@ def _create_state_publisher() -> StatePublisher:
 
 
 def _create_metadata_log_source(poll: PollSource) -> MetadataLogSource:
-    from ktui.adapters.metadata_log.source import MetadataLogSource
+    from ktui.adapters.kraft.source import MetadataLogSource
 
     return MetadataLogSource(poll.state)

@@ -6,12 +6,13 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Final
 
-from ktui.adapters.authentication.security import Security, SecurityProtocol, TlsSettings
+from ktui.adapters.client.authentication.security import Security, SecurityProtocol, TlsSettings
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.requests.sasl_handshake import enabled_mechanisms
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -20,7 +21,6 @@ from ktui.adapters.common.errors import (
     FailureKind,
     NotSupportedError,
 )
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 _STAGGER_S: Final = 0.25

@@ -12,8 +12,8 @@ from functools import partial
 from time import perf_counter
 from typing import Final
 
-from ktui.adapters.authentication.certificate_validity import CertificateValidity
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.client.authentication.security import Security
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig

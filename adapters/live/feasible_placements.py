@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.placement.brokers import can_receive, is_measured
-from ktui.adapters.placement.preconditions import can_reach_factor, missing_racks, polled_brokers
+from ktui.adapters.partitions.brokers import can_receive, is_measured
+from ktui.adapters.partitions.preconditions import can_reach_factor, missing_racks, polled_brokers
 from ktui.adapters.problems.model import Problem, SuggestedAction
 
 

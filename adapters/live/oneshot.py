@@ -58,8 +58,8 @@ from ktui.adapters.polling.scope import LIVE, Scope
 if TYPE_CHECKING:
     from ktui.adapters.changes.executor import ChangeExecutor
     from ktui.adapters.changes.log_level_timers import LogLevelTimers
+    from ktui.adapters.events.timeline import Timeline
     from ktui.adapters.polling.poller import PollState
-    from ktui.adapters.timeline.timeline import Timeline
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 GRACE_S: Final = 0.5

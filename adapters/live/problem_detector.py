@@ -7,6 +7,8 @@ from math import inf
 from operator import is_
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.brokers.latency.model import SlowBroker
+from ktui.adapters.brokers.latency.problems import check_slow_brokers
 from ktui.adapters.cluster.model import (
     MIN_ISR,
     NO_ZOOKEEPER,
@@ -50,8 +52,6 @@ from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.connectors import problems as connector_problems
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui.adapters.latency.model import SlowBroker
-from ktui.adapters.latency.problems import check_slow_brokers
 from ktui.adapters.live.feasible_steps import with_feasible_step
 from ktui.adapters.mirror.incoming import MIRROR_FLOWS, NO_FLOWS
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits

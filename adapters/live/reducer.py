@@ -24,9 +24,9 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
 from ktui.adapters.cluster.source_states import SOURCE_PRIORITY
 from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.events.feed import TimelineFeed
+from ktui.adapters.events.timeline import Timeline
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
-from ktui.adapters.timeline.feed import TimelineFeed
-from ktui.adapters.timeline.timeline import Timeline
 
 
 class TimelineReducer(SnapshotReducer):

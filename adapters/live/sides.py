@@ -7,7 +7,7 @@ from contextlib import AsyncExitStack
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
-from ktui.adapters.topic_diff.side import Side
+from ktui.adapters.topics.diff.side import Side
 
 
 async def open_side(

@@ -16,13 +16,13 @@ from ktui.adapters.common.backoff import Backoff
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 
 if TYPE_CHECKING:
+    from ktui.adapters.brokers.latency.model import LatencySnapshot
     from ktui.adapters.connectors.model import ConnectorsSnapshot
+    from ktui.adapters.events.timeline import Timeline
     from ktui.adapters.groups.snapshot import GroupsSnapshot
-    from ktui.adapters.latency.model import LatencySnapshot
     from ktui.adapters.mirror.incoming import IncomingFlows
     from ktui.adapters.problems.limits import ProblemLimits
     from ktui.adapters.rates.snapshot import RatesSnapshot
-    from ktui.adapters.timeline.timeline import Timeline
     from ktui.adapters.transactions.model import TransactionsSnapshot
 
 BATCH_S: Final = 0.05

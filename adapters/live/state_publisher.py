@@ -16,6 +16,7 @@ from functools import partial
 from math import inf
 from typing import Final, Protocol
 
+from ktui.adapters.brokers.latency.model import NOT_MEASURED, LatencySnapshot
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common import daemon_thread
@@ -27,20 +28,19 @@ from ktui.adapters.common.gc_tuning import (
 )
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
+from ktui.adapters.events.event_group import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.adapters.events.timeline import Timeline
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.groups.standby import StandbyMarker
 from ktui.adapters.groups.waiting import WaitingGroups
-from ktui.adapters.latency.model import NOT_MEASURED, LatencySnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.live.snapshot_publisher import BATCH_S as BATCH_S
 from ktui.adapters.live.snapshot_publisher import COALESCE_S, SnapshotPublisher
 from ktui.adapters.mirror.incoming import NO_FLOWS, IncomingFlows
-from ktui.adapters.mirror.standby import StandbyMarker
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
-from ktui.adapters.timeline.timeline import Timeline
 from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
 from ktui.frozen import frozen
 

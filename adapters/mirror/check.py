@@ -21,8 +21,8 @@ from ktui.adapters.mirror.pairing import PairedFlow, flows_between, flows_into
 from ktui.adapters.mirror.reach import read_shortfalls
 from ktui.adapters.mirror.readiness import FailoverForecast
 from ktui.adapters.mirror.topics import read_progress
-from ktui.adapters.topic_diff.side import Side
-from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topics.diff.side import Side
+from ktui.adapters.topics.diff.unchecked import Unchecked
 
 _STOPPED_WITHOUT_WORKERS_AFTER_S: Final = 5.0
 _SECOND_READ_AFTER_S: Final = 2.0

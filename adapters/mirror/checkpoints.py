@@ -21,9 +21,9 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail
-from ktui.adapters.mirror.logs import CompactedLog, read_compacted
-from ktui.adapters.mirror.standby import Checkpointed, CheckpointedGroups, GroupActivity, as_standby
+from ktui.adapters.groups.standby import Checkpointed, CheckpointedGroups, GroupActivity, as_standby
 from ktui.adapters.records.decoding.mirror_records import Checkpoint, decode_checkpoint
+from ktui.adapters.records.reading.compacted_log import CompactedLog, read_compacted
 
 _SAMPLED_RECORDS: Final = 5_000
 

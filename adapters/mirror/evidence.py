@@ -27,7 +27,6 @@ from ktui.adapters.mirror.followers import (
 )
 from ktui.adapters.mirror.heartbeats import follow_heartbeats, newest_heartbeat, read_heartbeats
 from ktui.adapters.mirror.incoming import FlowHeartbeat
-from ktui.adapters.mirror.logs import read_compacted
 from ktui.adapters.records.decoding.mirror_records import (
     SOURCE_CONNECTOR,
     Checkpoint,
@@ -35,8 +34,9 @@ from ktui.adapters.records.decoding.mirror_records import (
     decode_checkpoint,
     decode_position,
 )
-from ktui.adapters.topic_diff.side import Side
-from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.records.reading.compacted_log import read_compacted
+from ktui.adapters.topics.diff.side import Side
+from ktui.adapters.topics.diff.unchecked import Unchecked
 
 type Syncs = Mapping[TopicPartition, SyncedPartition]
 _SAMPLED_RECORDS: Final = 4

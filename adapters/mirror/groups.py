@@ -15,8 +15,8 @@ from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, GroupType
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.visibility import why_groups_may_be_hidden
-from ktui.adapters.topic_diff.side import Side
-from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topics.diff.side import Side
+from ktui.adapters.topics.diff.unchecked import Unchecked
 
 _WORKER_PROTOCOL: Final = "connect"
 

@@ -9,8 +9,8 @@ from typing import Final
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.cluster.mirror_topics import MirrorLog, MirrorTopic
 from ktui.adapters.mirror.incoming import FlowHeartbeat
-from ktui.adapters.mirror.logs import read_compacted
 from ktui.adapters.records.decoding.mirror_records import Heartbeat, decode_heartbeat
+from ktui.adapters.records.reading.compacted_log import read_compacted
 
 _RECORDS: Final = 50
 

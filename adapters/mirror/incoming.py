@@ -7,7 +7,7 @@ from dataclasses import field, replace
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.mirror_topics import DEFAULT_SEPARATOR, MirrorLog
-from ktui.adapters.mirror.standby import CheckpointedGroups
+from ktui.adapters.groups.standby import CheckpointedGroups
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
 from ktui.frozen import frozen

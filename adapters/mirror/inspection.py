@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.groups.causes.facts import GroupFacts
-from ktui.adapters.groups.causes.inspection import GroupInspection
-from ktui.adapters.groups.causes.stalls import last_member_left_at
+from ktui.adapters.groups.standby import GroupActivity
+from ktui.adapters.groups.why.facts import GroupFacts
+from ktui.adapters.groups.why.inspection import GroupInspection
+from ktui.adapters.groups.why.stalls import last_member_left_at
 from ktui.adapters.mirror.checkpoints import read_standby_source
-from ktui.adapters.mirror.standby import GroupActivity
 
 _REFRESH_INTERVAL_S: Final = 30.0
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 from enum import StrEnum
 
 from ktui.adapters.records.decoding.mirror_records import FailedTask
-from ktui.adapters.topic_diff.compare import Difference
+from ktui.adapters.topics.diff.compare import Difference
 from ktui.frozen import frozen
 
 

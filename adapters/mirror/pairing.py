@@ -21,8 +21,8 @@ from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.mirror.evidence import ClusterEvidence, IncomingFlow, Syncs
 from ktui.adapters.mirror.naming import Naming, find_naming
 from ktui.adapters.mirror.samples import Sampler, restamped_topics
-from ktui.adapters.topic_diff.side import Side
-from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topics.diff.side import Side
+from ktui.adapters.topics.diff.unchecked import Unchecked
 from ktui.frozen import frozen
 
 _SAMPLED_SYNCS: Final = 8

@@ -17,12 +17,12 @@ from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.standby import CheckpointedGroups, GroupActivity, as_standby, lacks_consumers
 from ktui.adapters.mirror.checkpoints import read_checkpointed
 from ktui.adapters.mirror.followers import LatestRecords, LogFollower, read_failures
 from ktui.adapters.mirror.heartbeats import follow_heartbeats, newest_heartbeat
 from ktui.adapters.mirror.incoming import NO_FLOWS, FlowHeartbeat, IncomingFlows
 from ktui.adapters.mirror.model import masked_failures
-from ktui.adapters.mirror.standby import CheckpointedGroups, GroupActivity, as_standby, lacks_consumers
 from ktui.adapters.records.decoding.mirror_records import FailedTask
 
 PERIOD_S: Final = 10.0

@@ -18,7 +18,7 @@ from ktui.adapters.mirror.progress import PartitionState
 from ktui.adapters.mirror.reach import Shortfalls
 from ktui.adapters.mirror.topics import FlowProgress
 from ktui.adapters.records.decoding.mirror_records import Checkpoint
-from ktui.adapters.topic_diff.compare import DifferenceKind
+from ktui.adapters.topics.diff.compare import DifferenceKind
 
 _IN_FLIGHT_S: Final = 90.0
 """The age up to which a running flow's lag is normal. By default, MirrorMaker stores its positions once a minute."""

@@ -15,8 +15,8 @@ from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.unread import FirstRecords, read_first_records
-from ktui.adapters.topic_diff.side import Configs, Side
-from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topics.diff.side import Configs, Side
+from ktui.adapters.topics.diff.unchecked import Unchecked
 
 
 class Samples(NamedTuple):

@@ -20,10 +20,10 @@ from ktui.adapters.mirror.pairing import PairedFlow
 from ktui.adapters.mirror.progress import PartitionState, count_lost
 from ktui.adapters.mirror.refills import find_refilled
 from ktui.adapters.mirror.samples import Sampler, restamped_topics
-from ktui.adapters.topic_diff.compare import Comparison, Difference, compare_topics
-from ktui.adapters.topic_diff.safety import is_weaker
-from ktui.adapters.topic_diff.side import Side
-from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topics.diff.compare import Comparison, Difference, compare_topics
+from ktui.adapters.topics.diff.safety import is_weaker
+from ktui.adapters.topics.diff.side import Side
+from ktui.adapters.topics.diff.unchecked import Unchecked
 
 _NO_RECORDS: Final = OffsetRange(0, 0)
 

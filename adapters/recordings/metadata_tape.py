@@ -30,15 +30,15 @@ from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import read_broker_properties
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError
-from ktui.adapters.metadata_log.decoding.reader import (
+from ktui.adapters.kraft.decoding.batches import CorruptLogBatchError
+from ktui.adapters.kraft.decoding.reader import (
     SnapshotReader,
     TornWriteError,
     iter_segment,
     missing_offsets_error,
     verified_parts,
 )
-from ktui.adapters.metadata_log.image import MetadataImage
+from ktui.adapters.kraft.image import MetadataImage
 from ktui.adapters.recordings.documents import ChapterState, DataLossStep, EventsStep, SourceHealth, Step
 from ktui.adapters.recordings.rates_state import RatesState
 from ktui.frozen import frozen

@@ -14,6 +14,8 @@ from typing import Final, NamedTuple
 from ktui.adapters.cluster.events import Gap, SourceName, Stamp
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.events.event_group import TimelineSnapshot
+from ktui.adapters.events.timeline import Timeline
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.recordings.derived.codec import DerivedState
@@ -31,8 +33,6 @@ from ktui.adapters.recordings.documents import (
 from ktui.adapters.recordings.rates_state import RatesState
 from ktui.adapters.recordings.skimming.skimmer import SKIPPED
 from ktui.adapters.recordings.tape import Tape
-from ktui.adapters.timeline.event_group import TimelineSnapshot
-from ktui.adapters.timeline.timeline import Timeline
 
 HISTORY_S: Final = 1_800.0
 """The time before its target that a seek also plays, so that the timeline shows recent events."""

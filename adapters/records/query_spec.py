@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import NamedTuple
 
-from ktui.adapters.parsing.json_fields import FieldPath
+from ktui.adapters.common.parsing.json_fields import FieldPath
 from ktui.frozen import frozen
 
 

@@ -9,7 +9,7 @@ from datetime import UTC, tzinfo
 from typing import Final
 
 from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.timestamps import (
+from ktui.adapters.common.parsing.timestamps import (
     TIME_FORMAT_HINT,
     InvalidTimeError,
     format_timestamp_ms,

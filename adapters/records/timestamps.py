@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, tzinfo
 
-from ktui.adapters.parsing.timestamps import parse_timestamp_ms
+from ktui.adapters.common.parsing.timestamps import parse_timestamp_ms
 
 
 def parse_record_time_ms(text: str, now_ms: int, zone: tzinfo | None = UTC) -> int:

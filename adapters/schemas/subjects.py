@@ -10,7 +10,8 @@ from typing import Any, Final, NamedTuple
 from urllib.parse import quote
 from uuid import UUID
 
-from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.client.authentication.security import TlsSettings
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, ConnectionLostError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
@@ -28,7 +29,6 @@ from ktui.adapters.records.decoding.registry_client import (
 )
 from ktui.adapters.schemas.compatibility_levels import NO_COMPATIBILITY
 from ktui.adapters.schemas.protobuf_fields import to_proto_text
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 _INCLUDE_DELETED: Final = (("deleted", "true"),)

@@ -10,6 +10,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.brokers.safe_to_stop.probes import StopProbes
 from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -27,7 +28,6 @@ from ktui.adapters.client.types import OffsetAndTimestamp
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
-from ktui.adapters.safe_to_stop.probes import StopProbes
 from ktui.adapters.upgrades.facts import Evidence, UpgradeFacts
 from ktui.adapters.upgrades.findings import FormatCommand, UpgradeReport
 from ktui.adapters.upgrades.levels import Release

@@ -12,14 +12,14 @@ from http import HTTPStatus
 from math import inf, isinf
 from typing import Any, Final
 
-from ktui.adapters.authentication.credential_files import credential_file_digest
-from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, Security
+from ktui.adapters.client.authentication.credential_files import credential_file_digest
+from ktui.adapters.client.authentication.security import OAuthLogin, PasswordLogin, Security
+from ktui.adapters.client.http.errors import status_error
+from ktui.adapters.client.tunnels.login_gate import CredentialsRejectedError, login_gate_for
 from ktui.adapters.common.backoff import LOGIN_BACKOFFS_S, login_delay_s
 from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
-from ktui.adapters.http.errors import status_error
-from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
 from ktui.adapters.watch.state_store import WatchStateStore
 from ktui.frozen import frozen
 

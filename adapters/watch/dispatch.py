@@ -7,11 +7,11 @@ import contextlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.alerts.receivers import Receiver
-from ktui.adapters.alerts.sender import AlertSender
-from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.watch.alerts.receivers import Receiver
+from ktui.adapters.watch.alerts.sender import AlertSender
+from ktui.adapters.watch.alerts.tracker import AlertTracker
 
 RELOAD_INTERVAL_S: Final = 60.0
 """The interval between attempts to read an unreadable address."""

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.alerts.model import Observation
 from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.adapters.watch.alerts.model import Observation
 from ktui.adapters.watch.state_store import WatchStateStore
 
 FILE: Final = "cluster-id"

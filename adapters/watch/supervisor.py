@@ -10,7 +10,6 @@ from math import inf, isinf
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.alerts.causes import NO_RESPONSE_YET
 from ktui.adapters.client.connections.blocking.policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.gate.activity import automatic
@@ -21,6 +20,7 @@ from ktui.adapters.live.connect import LiveCluster, make_cluster
 from ktui.adapters.live.state_publisher import ClusterState, StatePublisher
 from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.problems.tracker import LATEST_CHANGES
+from ktui.adapters.watch.alerts.causes import NO_RESPONSE_YET
 from ktui.adapters.watch.auth_failures import (
     AuthFailureStore,
     ConnectAuthTracker,

@@ -13,19 +13,27 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui.adapters.alerts import causes
-from ktui.adapters.alerts.causes import NO_RESPONSE_YET
-from ktui.adapters.alerts.lasting_lag import is_still_lagging
-from ktui.adapters.alerts.model import BLIND, Alert, Observation
-from ktui.adapters.alerts.receivers import Receiver
-from ktui.adapters.alerts.tracker import AlertTracker, parse_receipt
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.live.supervision import supervise_watch
-from ktui.adapters.metrics.exporter import MetricsExporter
-from ktui.adapters.metrics.offset_poller import PERIOD_S, STALE_GRACE_S
-from ktui.adapters.metrics.text import (
+from ktui.adapters.problems.limits import LAG_KINDS, NO_LIMITS
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.rates.sleep import SleepDetector
+from ktui.adapters.watch import day
+from ktui.adapters.watch.active_groups import ActiveGroups
+from ktui.adapters.watch.alerts import causes
+from ktui.adapters.watch.alerts.causes import NO_RESPONSE_YET
+from ktui.adapters.watch.alerts.lasting_lag import is_still_lagging
+from ktui.adapters.watch.alerts.model import BLIND, Alert, Observation
+from ktui.adapters.watch.alerts.receivers import Receiver
+from ktui.adapters.watch.alerts.tracker import AlertTracker, parse_receipt
+from ktui.adapters.watch.day import HealthHistory, HealthState
+from ktui.adapters.watch.dispatch import AlertDispatcher, ReceiverLoaders
+from ktui.adapters.watch.metrics.exporter import MetricsExporter
+from ktui.adapters.watch.metrics.offset_poller import PERIOD_S, STALE_GRACE_S
+from ktui.adapters.watch.metrics.text import (
     CompressedPage,
     MetricFamily,
     MetricsPage,
@@ -33,14 +41,6 @@ from ktui.adapters.metrics.text import (
     compress_page,
     format_labels,
 )
-from ktui.adapters.problems.limits import LAG_KINDS, NO_LIMITS
-from ktui.adapters.problems.model import Problem, ProblemKind, Severity
-from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui.adapters.rates.sleep import SleepDetector
-from ktui.adapters.watch import day
-from ktui.adapters.watch.active_groups import ActiveGroups
-from ktui.adapters.watch.day import HealthHistory, HealthState
-from ktui.adapters.watch.dispatch import AlertDispatcher, ReceiverLoaders
 from ktui.adapters.watch.recording import WatchRecorder
 from ktui.adapters.watch.replacement import ReplacementDetector
 from ktui.adapters.watch.state_store import WatchStateStore

@@ -11,7 +11,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.authentication.client_properties import read_security
+from ktui.adapters.client.authentication.client_properties import read_security
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.sandbox.cluster import Sandbox

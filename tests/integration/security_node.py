@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.client.authentication.client_properties import parse_security
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.metadata.request import fetch_metadata

@@ -23,9 +23,9 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
 from kio.index import load_request_schema, load_response_schema
 from kio.serial import entity_reader, entity_writer
 
-from ktui.adapters.authentication.security import PLAINTEXT
 from ktui.adapters.changes.operations.alter_config import AlterConfig, ConfigOwner
 from ktui.adapters.changes.operations.delete_topic import DeleteTopic
+from ktui.adapters.client.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import parse_addresses

@@ -15,8 +15,6 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.backups.batch_limits import find_oversized
-from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.restores.request import RestoreTopic
@@ -24,6 +22,8 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.topics.backups.batch_limits import find_oversized
+from ktui.adapters.topics.backups.verification import verify_backup
 from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.integration.backups import (
     DAY_MS,

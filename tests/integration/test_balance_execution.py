@@ -18,7 +18,7 @@ from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.batched.runner import run_moves
 from ktui.adapters.changes.waiting import WaitPolicy
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 from ktui.adapters.sandbox import storage
 from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from textual.pilot import Pilot
 
-from ktui.adapters.authentication.security import SecurityProtocol
+from ktui.adapters.client.authentication.security import SecurityProtocol
 from ktui.adapters.sandbox.security.secured_files import read_passwords
 from ktui.tui.cli.choose_cluster import picker_entries
 from ktui.tui.connect.app import ConnectApp

@@ -14,10 +14,10 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups.causes.facts import GroupFacts
-from ktui.adapters.groups.causes.finding import Finding, LagCause
-from ktui.adapters.groups.causes.inspection import GroupInspection
-from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.why.facts import GroupFacts
+from ktui.adapters.groups.why.finding import Finding, LagCause
+from ktui.adapters.groups.why.inspection import GroupInspection
+from ktui.adapters.groups.why.rules import diagnose_lag
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode

@@ -20,7 +20,7 @@ TESTS: Final = (
     # It compares with the newest confluent-kafka, which does not install beside the lowest versions.
     "--ignore=tests/adapters/records/decoding/test_protobuf_builtins.py",
     "tests/adapters/records/encoding",
-    "tests/adapters/authentication/test_java_stores.py",
+    "tests/adapters/client/authentication/test_java_stores.py",
     "tests/adapters/common/test_java_properties.py",
     "tests/tui/profiles/test_writing.py",
     *sorted(str(file.relative_to(ROOT)) for file in ROOT.glob("tests/tui/cli/test_complet*.py")),

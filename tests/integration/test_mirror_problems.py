@@ -10,8 +10,8 @@ from confluent_kafka import Producer
 
 from ktui.adapters.groups.log_offsets import merge_ranges
 from ktui.adapters.groups.snapshot import GroupInterest
-from ktui.adapters.metrics.exporter import _build_page
 from ktui.adapters.mirror import incoming, poller
+from ktui.adapters.watch.metrics.exporter import _build_page
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.mirror_maker import mirror_maker, one_broker, try_commit
 from tests.support.live import Live, target

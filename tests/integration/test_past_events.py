@@ -14,11 +14,11 @@ from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.cluster.events import SourceName
-from ktui.adapters.past.model import PastQuery
-from ktui.adapters.past.sources import read_log_once
+from ktui.adapters.events.kinds import EventKind
+from ktui.adapters.events.past.model import PastQuery
+from ktui.adapters.live.past_events import read_log_once
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from ktui.adapters.timeline.kinds import EventKind
 from tests.integration.event_stream import matches_event, seen, watching
 from tests.support.clients.independent import wait_until
 from tests.support.live import Live, is_fully_loaded, target

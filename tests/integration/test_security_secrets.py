@@ -45,7 +45,7 @@ FAILING_TUNNEL = (
 )
 WATCH_WITHOUT_PENDING_PERIODS = """
 import runpy
-from ktui.adapters.alerts import causes
+from ktui.adapters.watch.alerts import causes
 causes.PENDING_PERIODS_S.update(dict.fromkeys(causes.PENDING_PERIODS_S, 0))
 causes.BLIND_PENDING_S = 0
 runpy.run_module("ktui", run_name="__main__")

@@ -18,7 +18,7 @@ from urllib.parse import urlsplit
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui.adapters.latency.model import BrokerLatency, Doubt
+from ktui.adapters.brokers.latency.model import BrokerLatency, Doubt
 from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.sandbox.spec import FaultAction, MetricsAgent, NodeState, SandboxMode, SandboxSpec
 from ktui.tui.cli.metrics_option import with_metrics

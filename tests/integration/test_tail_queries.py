@@ -25,7 +25,7 @@ from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.tui.views.tail.queries import counting_by
+from ktui.tui.views.records.tail.queries import counting_by
 from tests.integration.ktui_process import run
 from tests.support.clients.independent import wait_until
 from tests.support.live import target

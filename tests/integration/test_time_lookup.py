@@ -19,7 +19,6 @@ import pytest
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui.adapters.backups.backup import BackupOptions, back_up_topic
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.client.client import KafkaClient
@@ -27,9 +26,10 @@ from ktui.adapters.common.errors import AdapterError, NothingToDoError
 from ktui.adapters.groups.history.past_ends import PastEnds
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.rates.past.history import TrafficHistory, TrafficQuery
-from ktui.adapters.review.facts import TopicFacts
-from ktui.adapters.review.offsets import OffsetReader
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.topics.backups.backup import BackupOptions, back_up_topic
+from ktui.adapters.topics.review.facts import TopicFacts
+from ktui.adapters.topics.review.offsets import OffsetReader
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox

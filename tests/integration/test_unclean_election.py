@@ -13,15 +13,15 @@ from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partition_at
+from ktui.adapters.events.kinds import LEADER_KINDS
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from ktui.adapters.timeline.kinds import LEADER_KINDS
 from ktui.tui.cells.partition_cells import BrokerStates, describe_cause
 from tests.integration.real import Real
 from tests.integration.watching import row
 from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.tui.views.topic.sample_history import history
+from tests.tui.views.topics.page.sample_history import history
 
 pytestmark = [pytest.mark.integration, pytest.mark.extended]
 

@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.alerts import sender
-from ktui.adapters.alerts.model import Observation
-from ktui.adapters.alerts.receivers import WebReceiver
-from ktui.adapters.alerts.sender import AlertSender
-from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
+from ktui.adapters.watch.alerts import sender
+from ktui.adapters.watch.alerts.model import Observation
+from ktui.adapters.watch.alerts.receivers import WebReceiver
+from ktui.adapters.watch.alerts.sender import AlertSender
+from ktui.adapters.watch.alerts.tracker import AlertTracker
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import alertmanager_with

@@ -15,14 +15,14 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.alerts.causes import BLIND_PENDING_S, PENDING_PERIODS_S
-from ktui.adapters.alerts.model import BLIND
 from ktui.adapters.groups.health import FAR_BEHIND_S
 from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK
 from ktui.adapters.sandbox.security.secured_files import ADMIN, read_passwords
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.watch.alerts.causes import BLIND_PENDING_S, PENDING_PERIODS_S
+from ktui.adapters.watch.alerts.model import BLIND
 from tests.integration.connect_worker import WithConnect
 from tests.integration.connector_settings import TEXT
 from tests.integration.faulty_groups import FaultyGroups

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-FORMAT_1: Final = Path(__file__).parents[1] / "adapters" / "backups" / "format-1.jsonl.gz"
+FORMAT_1: Final = Path(__file__).parents[1] / "adapters" / "topics" / "backups" / "format-1.jsonl.gz"
 """A backup that the first release with backups took from a real cluster. Never regenerate it."""
 FORMAT_1_DELETION: Final = FORMAT_1.with_name("format-1-deletion.jsonl.gz")
 """A backup that `topic delete --backup` took before trailers had final offsets. Never regenerate it."""

@@ -11,10 +11,10 @@ from typing import Self
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.events.event_group import EMPTY_TIMELINE
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.rates.snapshot import EMPTY_RATES
-from ktui.adapters.timeline.event_group import EMPTY_TIMELINE
 from tests.support.patience import patient
 
 

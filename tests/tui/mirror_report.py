@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.mirror.model import Flow, MirroredTopic, MirrorReport, Readiness, StandbyGroup
-from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
+from ktui.adapters.topics.diff.compare import Difference, DifferenceKind
 
 _WEAKER: Final = Difference("events", DifferenceKind.CONFIG, "min.insync.replicas", "2", "1")
 _TOPICS: Final = (

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.past.model import EventHistory, PastSource
-from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
+from ktui.adapters.events.past.model import EventHistory, PastSource
+from tests.adapters.events.scripted_cluster import LOG, ScriptedCluster, topic, without
 from tests.tui.builders import NOW
 
 ORDERS = topic("orders")

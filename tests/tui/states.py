@@ -26,16 +26,16 @@ from ktui.adapters.connectors.model import (
     ConnectorsSnapshot,
     ConnectorTask,
 )
+from ktui.adapters.events.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
+from tests.adapters.events import scripted_cluster
 from tests.adapters.recordings.first_release import FIRST_RELEASE
-from tests.adapters.timeline import scripted_cluster
 from tests.support.production.catalogue import ORDERS
 from tests.tui import production_builders as simulated
 from tests.tui.builders import (

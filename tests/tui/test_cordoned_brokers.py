@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.brokers.latency.model import BrokerLatency, LatencySnapshot
 from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
-from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
-from ktui.tui.cli.cluster.status_json import status_document
-from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.cli.status.json import status_document
+from ktui.tui.cli.status.text import status_lines
 from tests.support.broker_faults import cluster, with_isr
 from tests.tui.harness import console
 

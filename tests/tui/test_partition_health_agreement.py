@@ -15,13 +15,13 @@ from ktui.adapters.cluster.topics import Topic, TopicSettings
 from ktui.adapters.groups.log_offsets import LeaderRanges
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.metrics.exporter import _build_page
-from ktui.adapters.metrics.text import compress_page, response_pieces
 from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.watch.metrics.exporter import _build_page
+from ktui.adapters.watch.metrics.text import compress_page, response_pieces
 from ktui.tui.cells.partition_cells import isr_cell
-from ktui.tui.cli.cluster.status_json import status_document, unhealthy_partitions
-from ktui.tui.cli.cluster.status_problems import problem_list_lines
 from ktui.tui.cli.reports.printer import column_lines
+from ktui.tui.cli.status.json import status_document, unhealthy_partitions
+from ktui.tui.cli.status.problems import problem_list_lines
 from ktui.tui.cli.topics.columns import list_columns
 from ktui.tui.cli.topics.json import describe_document, topic_document
 from ktui.tui.cli.topics.reading import TopicListOptions

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.tui.cells.partition_cells import isr_cell
-from ktui.tui.cli.cluster.status_json import partition_counts
+from ktui.tui.cli.status.json import partition_counts
 from ktui.tui.problems.all_clear import no_problems_message
 from ktui.tui.text.labels import topic_health_text
 from tests.tui.builders import NOW, kraft, partition, topic

@@ -12,7 +12,7 @@ from typing import Final
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.tui.actions.screens import BY_NAME, NUMBERED
 from ktui.tui.screen_names import ScreenName
-lazy from ktui.adapters.authentication import client_properties
+lazy from ktui.adapters.client.authentication import client_properties
 lazy from ktui.adapters.records.matching import matcher
 lazy from ktui.adapters.records.reading import start
 lazy from ktui.tui.application import help as console_help

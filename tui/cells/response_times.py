@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.latency.model import SLOW_MS, BrokerLatency
+from ktui.adapters.brokers.latency.model import SLOW_MS, BrokerLatency
 from ktui.tui.text.latency import milliseconds
 from ktui.widgets.charts.sparklines import render_sparkline
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone

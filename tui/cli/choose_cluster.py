@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.authentication.server_properties import find_server_configs
+from ktui.adapters.client.authentication.server_properties import find_server_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.relaunch import module_command
 from ktui.tui.cli.exits import report_internal_error

@@ -19,7 +19,7 @@ def connection_notes(target: ConnectionConfig) -> tuple[str, ...]:
         with contextlib.suppress(ConfigError):
             notes += server_config_notes(target, target.server_config)
     for path in filter(None, (target.command_config, target.controller_command_config)):
-        from ktui.adapters.authentication.client_file import ClientFile
+        from ktui.adapters.client.authentication.client_file import ClientFile
 
         with contextlib.suppress(ConfigError):
             notes += ClientFile(path).notes()

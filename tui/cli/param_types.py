@@ -14,7 +14,7 @@ class Seconds(click.FloatRange):
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
         if _has_unit(value):
-            from ktui.adapters.parsing.durations import parse_duration_ms
+            from ktui.adapters.common.parsing.durations import parse_duration_ms
 
             try:
                 value = parse_duration_ms(value) / 1000
@@ -32,7 +32,7 @@ class Bytes(click.IntRange):
     name = "size"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
-        from ktui.adapters.parsing.sizes import parse_size_bytes
+        from ktui.adapters.common.parsing.sizes import parse_size_bytes
 
         if _has_unit(value):
             try:

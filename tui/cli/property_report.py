@@ -9,9 +9,9 @@ from typing import Final
 
 import click
 
-from ktui.adapters.authentication.client_file import ClientFile
-from ktui.adapters.authentication.property_uses import Activity, PropertyUse, Use
-from ktui.adapters.authentication.tls_restrictions import TlsRestrictions
+from ktui.adapters.client.authentication.client_file import ClientFile
+from ktui.adapters.client.authentication.property_uses import Activity, PropertyUse, Use
+from ktui.adapters.client.authentication.tls_restrictions import TlsRestrictions
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import is_read_once

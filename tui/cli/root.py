@@ -47,13 +47,13 @@ _NARROWING_OPTION: Final = "topic"
 
 _SECTIONS: Final = {
     "Monitor": {
-        "status": ("cluster.status", "Check cluster health (exits 1 if unhealthy)"),
-        "events": ("cluster.events", "Stream cluster events, or list past ones"),
+        "status": ("status.command", "Check cluster health (exits 1 if unhealthy)"),
+        "events": ("events.command", "Stream cluster events, or list past ones"),
         "watch": ("watch.command", "Export Prometheus metrics and send alerts"),
         "mirror": ("mirror.commands", "Check MirrorMaker's lag and failover readiness"),
         "record": ("recordings.record", "Record cluster state to a file"),
         "replay": ("recordings.replay", "Replay a recording or a KRaft metadata log"),
-        "serve": ("serve", "Serve a read-only console in the browser"),
+        "serve": ("serve.command", "Serve a read-only console in the browser"),
     },
     "Manage": {
         "topic": ("topics.commands", "List, describe, create, alter and delete topics"),
@@ -81,7 +81,7 @@ _SECTIONS: Final = {
         "demo": ("recordings.demo", "Replay a sample incident (no cluster needed)"),
         "sandbox": ("sandbox.commands", "Run a local Kafka cluster"),
         "profile": ("profiles", "List the clusters in config.toml"),
-        "doctor": ("cluster.doctor", "Diagnose installation, connection and permission problems"),
+        "doctor": ("doctor.command", "Diagnose installation, connection and permission problems"),
         "completion": ("completion", "Print a shell completion script"),
         "help": ("help", "Show a command's help, or the connection options"),
     },

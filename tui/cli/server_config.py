@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
-from ktui.adapters.authentication.server_properties import ServerProperties
+from ktui.adapters.client.authentication.security import KerberosLogin, PasswordLogin, Security
+from ktui.adapters.client.authentication.server_properties import ServerProperties
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.zookeeper.connection.zk_sasl import unusable_reason

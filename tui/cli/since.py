@@ -10,7 +10,7 @@ import click
 def parse_since(text: str, now_ms: int) -> int:
     """Return the start of the period in ms. Raises UsageError."""
     # Imported lazily: the help needs only the option.
-    from ktui.adapters.parsing.timestamps import parse_timestamp_ms
+    from ktui.adapters.common.parsing.timestamps import parse_timestamp_ms
     from ktui.tui.text.sanitise import safe
 
     try:

@@ -15,7 +15,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.profiles.connection import parse_optional_tunnel, profile_connection_config
 
 if TYPE_CHECKING:
-    from ktui.adapters.tunnels.tunnel import Tunnel
+    from ktui.adapters.client.tunnels.tunnel import Tunnel
     from ktui.tui.profiles.profile import Profile
 
 ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper", "server_config")
@@ -54,7 +54,7 @@ def with_file_addresses(target: ConnectionConfig) -> ConnectionConfig:
     """Take the brokers from the client properties if nothing else names them. Raises ConfigError."""
     if target.bootstrap_servers or target.zookeeper or not target.command_config:
         return target
-    from ktui.adapters.authentication.client_file import ClientFile
+    from ktui.adapters.client.authentication.client_file import ClientFile
 
     return replace(target, bootstrap_servers=ClientFile(target.command_config).bootstrap_servers())
 

@@ -17,7 +17,7 @@ from ktui.tui.cli.target import ADDRESSES, is_on_command_line
 if TYPE_CHECKING:
     from contextlib import AsyncExitStack
 
-    from ktui.adapters.topic_diff.side import Side
+    from ktui.adapters.topics.diff.side import Side
 
 _ONE_CLUSTER_OPTIONS: Final = (*ADDRESSES, "profile", "command_config", "via", "expect_cluster_id")
 

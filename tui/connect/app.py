@@ -14,9 +14,9 @@ from textual.binding import Binding, BindingType
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
-from ktui.adapters.authentication.server_properties import ServerProperties
+from ktui.adapters.client.authentication.server_properties import ServerProperties
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, UseServerConfig
 from ktui.tui.connect.form import ConnectForm
 from ktui.tui.connect.help import connect_help

@@ -10,8 +10,9 @@ from typing import ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
-from ktui.adapters.authentication.key_stores import StorePasswordError
+from ktui.adapters.client.authentication.key_stores import StorePasswordError
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -24,7 +25,6 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.live.advice import connection_advice, with_advice
 from ktui.adapters.live.detected_security import DetectedSecurity, detect_security
 from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, diagnose_cluster
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.tui.connect.choices import UseTarget
 from ktui.tui.connect.form_values import (
     ADDRESS,

@@ -6,14 +6,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui.adapters.authentication.property_aliases import SYSTEM_CAS
-from ktui.adapters.authentication.security import Mechanism, TlsSettings
+from ktui.adapters.client.authentication.property_aliases import SYSTEM_CAS
+from ktui.adapters.client.authentication.security import Mechanism, TlsSettings
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.live.detected_security import DetectedSecurity, has_chroot
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.frozen import frozen
 from ktui.tui.connect.pasted import existing_file, parse_connection_text

@@ -10,15 +10,15 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.authentication.client_properties import parse_security
-from ktui.adapters.authentication.config_providers import (
+from ktui.adapters.client.authentication.client_properties import parse_security
+from ktui.adapters.client.authentication.config_providers import (
     PLACEHOLDER,
     PROVIDERS,
     USUAL_ALIASES,
     ConfigProviders,
 )
-from ktui.adapters.authentication.file_formats import CREDENTIAL_KEYS, is_server_config
-from ktui.adapters.authentication.security import PasswordLogin
+from ktui.adapters.client.authentication.file_formats import CREDENTIAL_KEYS, is_server_config
+from ktui.adapters.client.authentication.security import PasswordLogin
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry
 from ktui.adapters.common.text_files import read_text

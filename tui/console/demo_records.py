@@ -12,8 +12,8 @@ from ktui.adapters.recordings.samples.brokers import SampleBrokers
 from ktui.tui.console.feed import PlayerPort
 
 if TYPE_CHECKING:
-    from ktui.adapters.groups.causes.facts import GroupFacts
     from ktui.adapters.groups.model import GroupDetail
+    from ktui.adapters.groups.why.facts import GroupFacts
     from ktui.adapters.records.reading.start import TailedCluster
 
 

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.past.model import EventHistory, PastQuery, PastSource
-from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.events.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.events.past.model import EventHistory, PastQuery, PastSource
 from ktui.tui.console.feed import FeedPort
 from ktui.tui.console.recordings import read_recorded_events
 from ktui.tui.console.saved.history import JoinedPast, join_past, with_history
@@ -151,7 +151,7 @@ class PastEvents:
         read_recorded = partial(read_recorded_events, self._name)
 
         async def load(cluster: LiveCluster) -> tuple[EventHistory, JoinedPast]:
-            from ktui.adapters.past.sources import read_past, with_epoch_hint
+            from ktui.adapters.live.past_events import read_past, with_epoch_hint
 
             result = past or await read_past(cluster, current, query, read_recorded)
             if wants_hint:
@@ -167,7 +167,7 @@ class PastEvents:
         periods = self._memory.periods
 
         async def load(cluster: LiveCluster) -> tuple[EventHistory, JoinedPast]:
-            from ktui.adapters.past.sources import read_log_once
+            from ktui.adapters.live.past_events import read_log_once
 
             result = await read_log_once(cluster, query)
             return result, await asyncio.to_thread(join_past, history, periods, result)

@@ -11,8 +11,8 @@ from ktui.adapters.recordings.playback_status import PlaybackStatus
 from ktui.frozen import frozen
 from ktui.tui.text.replay import out_of_range_message, parse_seek_target
 from ktui.tui.text.times import TimeFormatter
-lazy from ktui.adapters.past.from_recording import read_recording
-lazy from ktui.adapters.past.model import EventHistory, PastQuery
+lazy from ktui.adapters.events.past.model import EventHistory, PastQuery
+lazy from ktui.adapters.recordings.past_events import read_recording
 
 if TYPE_CHECKING:
     from ktui.adapters.recordings.player import Player

@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING
 
-from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.client.authentication.security import TlsSettings
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.data_formats import DecoderCommand
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_WORD

@@ -14,13 +14,13 @@ from ktui.adapters.common.state_directory import (
     default_state_directory,
 )
 from ktui.adapters.connectors.model import ConnectorsSnapshot
+from ktui.adapters.events.event_group import TimelineSnapshot
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.rates.keys import RateKey
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.cells.rates import RateRenderer, shared_scale_max

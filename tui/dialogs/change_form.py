@@ -12,7 +12,7 @@ from typing import Any, Final
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import (
+from ktui.adapters.common.parsing.fields import (
     AnyField,
     Field,
     FieldError,
@@ -25,7 +25,7 @@ from ktui.adapters.parsing.fields import (
     parse_zoned_timestamp,
     split_lines,
 )
-from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.common.parsing.timestamps import format_timestamp_ms
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.terminal import is_served
 from ktui.widgets.forms.form import FormScreen

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.parsing.fields import Field
+from ktui.adapters.common.parsing.fields import Field
 
 _OPTION: Final = re.compile(r"`[^`]*`|(?<![^ (])(?P<option>--[a-z-]+)(?: (?P<setting>[\w.]+=\S*[^\s.,]))?")
 """An option with its `NAME=VALUE`, if any. A quoted shell command is matched whole, so that it stays as it is."""

@@ -12,7 +12,7 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.parsing.fields import Field, FieldTimeContext, Values
+from ktui.adapters.common.parsing.fields import Field, FieldTimeContext, Values
 from ktui.tui.actions.command import Command
 from ktui.tui.actions.commands import COMMANDS
 from ktui.tui.actions.resource_types import NOT_IN_DEMO, resource_type_of

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.topics import ReplicaCounts
-from ktui.adapters.topic_diff.compare import Difference
+from ktui.adapters.topics.diff.compare import Difference
 
 
 def difference_document(difference: Difference) -> dict[str, object]:

@@ -6,9 +6,9 @@ import json
 from datetime import UTC, datetime
 from typing import Any
 
-from ktui.adapters.past.model import EventHistory
-from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
-from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.events.entries import EntryValue, TimelineEntry
+from ktui.adapters.events.kinds import EventKind
+from ktui.adapters.events.past.model import EventHistory
 
 OBSERVED = "observed"
 """The marker in `detail` for a change that was detected by comparing two responses."""

@@ -13,7 +13,7 @@ from functools import cached_property
 from time import perf_counter
 from typing import Final
 
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError, preload_regex, safe_search
+from ktui.adapters.common.parsing.safe_regex import RegexTimeoutError, preload_regex, safe_search
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import fields
 from typing import Any
 
-from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.common.parsing.timestamps import iso_utc
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemSubject
 from ktui.tui.problems.commands import next_command
 from ktui.tui.problems.descriptions import shell_step

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui.adapters.authentication.property_aliases import (
+from ktui.adapters.client.authentication.property_aliases import (
     FILE_PROPERTIES,
     HOST_CHECK,
     JAVA_NAMES,
@@ -14,8 +14,8 @@ from ktui.adapters.authentication.property_aliases import (
     SYSTEM_CAS,
     merge_sasl_credentials,
 )
-from ktui.adapters.authentication.property_values import PropertyValues
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.authentication.property_values import PropertyValues
+from ktui.adapters.client.authentication.security import Security
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry
 from ktui.adapters.common.text_files import read_pem_text
@@ -41,8 +41,8 @@ def parse_client_security(
     Raises ConfigError with the file, line and setting. The message never contains a secret.
     """
     # Imported lazily, because only a profile with a client table needs the readers of keystores and JAAS.
-    from ktui.adapters.authentication.client_properties import security_from_properties
-    from ktui.adapters.authentication.property_uses import classify_properties
+    from ktui.adapters.client.authentication.client_properties import security_from_properties
+    from ktui.adapters.client.authentication.property_uses import classify_properties
 
     entries: dict[str, PropertyEntry] = {}
     as_written: dict[str, PropertyEntry] = {}

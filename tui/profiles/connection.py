@@ -11,7 +11,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.web_address import refusal_in
 
 if TYPE_CHECKING:
-    from ktui.adapters.tunnels.tunnel import Tunnel
+    from ktui.adapters.client.tunnels.tunnel import Tunnel
     from ktui.tui.profiles.profile import Profile
 
 
@@ -77,6 +77,6 @@ def parse_optional_tunnel(text: str | None) -> Tunnel | None:
         return None
     if refusal := refusal_in(text):
         raise ConfigError(refusal)
-    from ktui.adapters.tunnels.parse import parse_via
+    from ktui.adapters.client.tunnels.parse import parse_via
 
     return parse_via(text)

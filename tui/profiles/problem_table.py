@@ -6,9 +6,9 @@ from difflib import get_close_matches
 from fnmatch import fnmatchcase
 from typing import Final
 
-from ktui.adapters.alerts.model import BLIND
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.watch.alerts.model import BLIND
 from ktui.tui.profiles.table import ConfigTable
 
 SETTINGS: Final = ("groups", "ignore", "always_running")
@@ -39,7 +39,7 @@ def _parse_lag_threshold(groups: ConfigTable, pattern: str) -> float:
     """Return the time lag threshold for a group pattern, in seconds. Raises ConfigError if it is invalid or
     below 5 minutes.
     """
-    from ktui.adapters.parsing.durations import parse_duration_ms
+    from ktui.adapters.common.parsing.durations import parse_duration_ms
 
     text = groups.get_string(pattern) or ""
     try:

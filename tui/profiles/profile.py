@@ -8,7 +8,7 @@ from difflib import get_close_matches
 from functools import partial
 from typing import Final
 
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.authentication.security import Security
 from ktui.adapters.client.connections.config import COLORS
 from ktui.adapters.common.addresses import Address, parse_addresses, parse_host_port
 from ktui.adapters.common.data_formats import DecoderCommand
@@ -254,7 +254,7 @@ def _parse_via_setting(table: ConfigTable) -> str | None:
     text = table.get_string("via")
     if text is None:
         return None
-    from ktui.adapters.tunnels.parse import parse_via
+    from ktui.adapters.client.tunnels.parse import parse_via
 
     try:
         parse_via(text)

@@ -69,7 +69,7 @@ class ConfigTable:
         """
         value = self.values.get(name)
         if isinstance(value, str):
-            from ktui.adapters.parsing.sizes import parse_size_bytes
+            from ktui.adapters.common.parsing.sizes import parse_size_bytes
 
             with suppress(ValueError):
                 value = parse_size_bytes(value)

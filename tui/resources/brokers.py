@@ -13,13 +13,13 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection, SelectionSource
 from ktui.tui.screen_names import ScreenName
+lazy from ktui.tui.views.brokers.latency.view import LatencyView
+lazy from ktui.tui.views.brokers.safe_to_stop.view import SafeToStopView
 lazy from ktui.tui.views.brokers.settings_view import BrokerSettingsView
 lazy from ktui.tui.views.brokers.view import BrokersView
-lazy from ktui.tui.views.latency.view import LatencyView
 lazy from ktui.tui.views.partitions.placed import PlacedPartitionsView
 lazy from ktui.tui.views.partitions.view import BrokerPartitionsView
 lazy from ktui.tui.views.quorum.view import QuorumView
-lazy from ktui.tui.views.safe_to_stop.view import SafeToStopView
 lazy from ktui.tui.views.upgrades.view import UpgradeView
 
 if TYPE_CHECKING:

@@ -14,11 +14,11 @@ from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, Selection, SelectionSource
 from ktui.tui.screen_names import ScreenName
-lazy from ktui.tui.views.causes.view import CausesView
-lazy from ktui.tui.views.group_history.view import GroupHistoryView
 lazy from ktui.tui.views.groups import changes
 lazy from ktui.tui.views.groups.group_view import GroupView
+lazy from ktui.tui.views.groups.history.view import GroupHistoryView
 lazy from ktui.tui.views.groups.view import GroupListView
+lazy from ktui.tui.views.groups.why.view import CausesView
 
 if TYPE_CHECKING:
     from ktui.adapters.live.state_publisher import ClusterState

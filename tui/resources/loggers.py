@@ -14,8 +14,8 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.brokers import BROKER, SelectedBroker
 from ktui.tui.screen_names import ScreenName
-lazy from ktui.tui.views.log_levels import changes
-lazy from ktui.tui.views.log_levels.view import LogLevelsView
+lazy from ktui.tui.views.brokers.log_levels import changes
+lazy from ktui.tui.views.brokers.log_levels.view import LogLevelsView
 
 if TYPE_CHECKING:
     from ktui.tui.actions.required_permissions import DataAccess

@@ -10,10 +10,10 @@ from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.resources.topics import TOPIC, TOPICS_FILTER
-lazy from ktui.tui.views.balance import changes as balance_changes
 lazy from ktui.tui.views.partitions import changes, unclean
+lazy from ktui.tui.views.partitions.balance import changes as balance_changes
+lazy from ktui.tui.views.partitions.reassignments.view import ReassignmentsView
 lazy from ktui.tui.views.partitions.view import PartitionsView
-lazy from ktui.tui.views.reassignments.view import ReassignmentsView
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot

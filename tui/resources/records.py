@@ -15,9 +15,9 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Resource, SelectionSource
 from ktui.tui.resources.topics import complete_topic_name
 from ktui.tui.screen_names import ScreenName
-lazy from ktui.tui.views.record_counts.view import RecordCountsView
-lazy from ktui.tui.views.resend import opening
-lazy from ktui.tui.views.tail.view import TailView
+lazy from ktui.tui.views.records.counts.view import RecordCountsView
+lazy from ktui.tui.views.records.resend import opening
+lazy from ktui.tui.views.records.tail.view import TailView
 lazy from ktui.tui.views.topics.choice import TopicChoice
 
 if TYPE_CHECKING:

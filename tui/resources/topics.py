@@ -15,11 +15,11 @@ from ktui.tui.lists.partition_name import split_partition_name
 from ktui.tui.screen_names import ScreenName
 lazy from ktui.tui.views.chart.view import ChartView
 lazy from ktui.tui.views.mirror.view import MirrorView
-lazy from ktui.tui.views.prefixes.view import PrefixesView
-lazy from ktui.tui.views.produce import produce
-lazy from ktui.tui.views.review.view import ReviewView
-lazy from ktui.tui.views.topic.view import TopicView
+lazy from ktui.tui.views.records.produce import produce
 lazy from ktui.tui.views.topics import backups, changes, demo_dialogs
+lazy from ktui.tui.views.topics.page.view import TopicView
+lazy from ktui.tui.views.topics.prefixes.view import PrefixesView
+lazy from ktui.tui.views.topics.review.view import ReviewView
 lazy from ktui.tui.views.topics.view import TopicsView
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ from ktui.adapters.common.formats import counted
 from ktui.tui.text.formats import size_with_unit
 
 if TYPE_CHECKING:
-    from ktui.adapters.backups.backup import BackupResult
+    from ktui.adapters.topics.backups.backup import BackupResult
 
 
 def backup_summary(result: BackupResult) -> str:

@@ -9,10 +9,10 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.events.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.adapters.rates.keys import CLUSTER, RateKey
 from ktui.adapters.rates.past.model import PastTraffic, TrafficStep
 from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
-from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate

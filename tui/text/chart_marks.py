@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
-from ktui.adapters.timeline.milestones import Milestone, with_milestones
+from ktui.adapters.events.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.events.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
+from ktui.adapters.events.milestones import Milestone, with_milestones
 from ktui.tui.text.events import event_group_title, event_group_tone
 from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.text.cells import Tone

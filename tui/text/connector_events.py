@@ -7,8 +7,8 @@ from typing import Final
 
 from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.connectors.model import FAILED, RUNNING
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.event_group import EventGroup
 from ktui.tui.text.formats import ids
 from ktui.tui.text.sanitise import safe
 

@@ -7,7 +7,7 @@ from itertools import groupby
 from typing import Final
 
 from ktui.adapters.common.formats import counted, plural
-from ktui.adapters.placement.model import BrokerUsage, Concentration
+from ktui.adapters.partitions.model import BrokerUsage, Concentration
 from ktui.tui.text.formats import UNKNOWN, first_few, size
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line

@@ -7,9 +7,9 @@ from typing import Final
 
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.common.formats import counted
-from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup, Unfinished
-from ktui.adapters.timeline.kinds import (
+from ktui.adapters.events.entries import EntryValue, TimelineEntry
+from ktui.adapters.events.event_group import EventGroup, Unfinished
+from ktui.adapters.events.kinds import (
     BROKER_UP_KINDS,
     CONNECTOR_KINDS,
     ISR_KINDS,
@@ -19,7 +19,7 @@ from ktui.adapters.timeline.kinds import (
     UNCLEAN,
     EventKind,
 )
-from ktui.adapters.timeline.milestones import Milestone
+from ktui.adapters.events.milestones import Milestone
 from ktui.tui.text import connector_events
 from ktui.tui.text.formats import age, ids
 from ktui.tui.text.sanitise import safe

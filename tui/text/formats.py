@@ -9,7 +9,7 @@ from ktui.adapters.common.formats import counted as counted
 from ktui.adapters.common.formats import first_few as first_few
 from ktui.adapters.common.formats import format_size
 from ktui.adapters.common.formats import ids as ids
-from ktui.adapters.parsing.duration_text import UNITS, format_exact_duration
+from ktui.adapters.common.parsing.duration_text import UNITS, format_exact_duration
 from ktui.lower_bound import LowerBound
 
 UNKNOWN: Final = "?"

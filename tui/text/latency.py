@@ -6,10 +6,10 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.brokers.latency.diagnosis import unchecked_causes
+from ktui.adapters.brokers.latency.model import Activity, BrokerLatency, Cause, Doubt
 from ktui.adapters.common.formats import name_brokers
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.latency.diagnosis import unchecked_causes
-from ktui.adapters.latency.model import Activity, BrokerLatency, Cause, Doubt
 from ktui.adapters.rates.request_counters import Phase
 from ktui.tui.text.formats import age, first_few
 from ktui.tui.text.sanitise import safe

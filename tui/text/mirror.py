@@ -7,7 +7,7 @@ from typing import Final
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.mirror.model import Flow, MirroredTopic, Readiness, StandbyGroup
-from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
+from ktui.adapters.topics.diff.compare import Difference, DifferenceKind
 from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.widgets.text.cells import Tone
 

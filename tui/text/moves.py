@@ -6,7 +6,7 @@ import heapq
 from collections.abc import Sequence
 
 from ktui.adapters.common.formats import counted
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line

@@ -8,9 +8,9 @@ from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.formats import counted
-from ktui.adapters.past.model import EventHistory, PastSource
-from ktui.adapters.timeline.event_group import EventGroup
-from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, UNCLEAN, EventKind
+from ktui.adapters.events.event_group import EventGroup
+from ktui.adapters.events.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, UNCLEAN, EventKind
+from ktui.adapters.events.past.model import EventHistory, PastSource
 from ktui.tui.text.events import entry_subject, event_group_title
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.fitting import text_width

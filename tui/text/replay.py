@@ -7,8 +7,8 @@ from contextlib import suppress
 from datetime import timedelta
 from typing import Final
 
-from ktui.adapters.parsing.durations import collapse_whitespace, parse_duration_ms
-from ktui.adapters.parsing.timestamps import TIME_FORMAT_HINT, InvalidTimeError, parse_timestamp_ms
+from ktui.adapters.common.parsing.durations import collapse_whitespace, parse_duration_ms
+from ktui.adapters.common.parsing.timestamps import TIME_FORMAT_HINT, InvalidTimeError, parse_timestamp_ms
 from ktui.adapters.recordings.playback_status import PlaybackStatus
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import Line, TextRun, Tone

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.safe_to_stop.model import StopAnswer, StopVerdict
-from ktui.adapters.safe_to_stop.outages import outage_topics
+from ktui.adapters.brokers.safe_to_stop.model import StopAnswer, StopVerdict
+from ktui.adapters.brokers.safe_to_stop.outages import outage_topics
 from ktui.tui.text.sanitise import safe
 
 _MAX_NAMED_TOPICS: Final = 3

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.common.formats import counted
-from ktui.adapters.safe_to_stop.model import (
+from ktui.adapters.brokers.safe_to_stop.model import (
     MissingEvidence,
     Precondition,
     ReasonKind,
     StopVerdict,
     UnsafeReason,
 )
+from ktui.adapters.common.formats import counted
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.voter_steps import add_voter_step, replace_voter_steps

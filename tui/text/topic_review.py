@@ -8,10 +8,10 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.formats import counted, name_brokers
+from ktui.adapters.common.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.timestamps import format_timestamp_ms
-from ktui.adapters.review.log_config import TIMESTAMP_LIMIT, LogConfig
-from ktui.adapters.review.model import (
+from ktui.adapters.topics.review.log_config import TIMESTAMP_LIMIT, LogConfig
+from ktui.adapters.topics.review.model import (
     HOUR_MS,
     MINUTE_MS,
     ExpiredRecords,
@@ -29,7 +29,7 @@ from ktui.adapters.review.model import (
     Usage,
     reclaimable_bytes,
 )
-from ktui.adapters.topic_users.wording import gap_text, user_label
+from ktui.adapters.topics.users.wording import gap_text, user_label
 from ktui.adapters.transactions.model import PartitionTransaction
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.formats import age, duration_ms, first_few, ids, size_with_unit

@@ -1,8 +1,8 @@
 """The console's screens and their base classes.
 
-Each screen has its own package, usually with a `view.py` for the widget and a `rows.py` for the pure functions
-that build its rows. Start with `View` in `view.py`, then read `TableView` in `table_view.py` and `TabbedView`
-in `tabbed_view.py`. `pages.py` creates the views and switches between them.
+Each screen has its own package below its noun, usually with a `view.py` for the widget and a `rows.py` for the
+pure functions that build its rows. Start with `View` in `view.py`, then read `TableView` in `table_view.py` and
+`TabbedView` in `tabbed_view.py`. `pages.py` creates the views and switches between them.
 
 A view returns a `Subject` (`tui/subject.py`) for each row: its object, its parents and what it
 affects. `object_keys.py` derives the keys and their targets from it, and holds the released exceptions.

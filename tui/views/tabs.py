@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.events.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.adapters.problems.model import Problem, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
-from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME as SCREENS

@@ -21,7 +21,7 @@ from ktui.adapters.acls.model import (
 )
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import Field, FieldTimeContext, OneOf, Values, split_single
+from ktui.adapters.common.parsing.fields import Field, FieldTimeContext, OneOf, Values, split_single
 
 Operations = Sequence[str]
 _OPERATION_NAMES: Final = {

@@ -18,7 +18,7 @@ from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.fields import Values
+from ktui.adapters.common.parsing.fields import Values
 from ktui.frozen import frozen
 
 

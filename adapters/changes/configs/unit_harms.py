@@ -20,7 +20,7 @@ from ktui.adapters.changes.harms import Harm, HarmKind
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.common.parsing.duration_text import format_exact_duration
 
 _TIME: Final = "retention.ms"
 _SIZE: Final = "retention.bytes"

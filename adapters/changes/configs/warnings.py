@@ -21,8 +21,8 @@ from ktui.adapters.client.requests.topic_defaults import PARENTS
 from ktui.adapters.cluster.model import MIN_ISR
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.common.formats import name_brokers
+from ktui.adapters.common.parsing.duration_text import format_exact_duration
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.parsing.duration_text import format_exact_duration
 
 _MEASURED: Final = frozenset(
     {*RETENTION_KEYS, *(parent for key in RETENTION_KEYS for parent in PARENTS[key]), REMOTE_STORAGE}

@@ -21,11 +21,11 @@ from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError, RequestError
+from ktui.adapters.common.parsing.fields import AnyField, Field
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
-from ktui.adapters.parsing.fields import AnyField, Field
 from ktui.frozen import frozen
 
 

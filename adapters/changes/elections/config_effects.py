@@ -25,8 +25,8 @@ from ktui.adapters.cluster.model import MIN_ISR
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.adapters.common.formats import name_brokers
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.suggestions import STATUS
-from ktui.adapters.parsing.fields import Field
 
 IGNORE_ELR: Final = Field(
     "ignores_elr",

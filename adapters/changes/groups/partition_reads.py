@@ -20,8 +20,8 @@ from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.common.request_errors import kafka_error
-from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.keys import has_schema_prefix
 from ktui.adapters.records.reading.record_stream import RecordStream

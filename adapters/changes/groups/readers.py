@@ -32,9 +32,9 @@ from ktui.adapters.common.formats import counted, first_few, plural
 from ktui.adapters.groups.model import Member
 from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.uncommitted import may_hold_records
-from ktui.adapters.topic_users.groups import GroupScan, SharedGroupScan
-from ktui.adapters.topic_users.model import Check
-from ktui.adapters.topic_users.search import UserSearch
+from ktui.adapters.topics.users.groups import GroupScan, SharedGroupScan
+from ktui.adapters.topics.users.model import Check
+from ktui.adapters.topics.users.search import UserSearch
 from ktui.frozen import frozen
 
 CONSUMED_BY: Final = "This topic is being consumed by"

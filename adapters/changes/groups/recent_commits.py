@@ -25,9 +25,9 @@ from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
 from ktui.adapters.groups.history.shared_log import ReadExtent, read_log_extent
-from ktui.adapters.topic_users.mirrors import GroupCheckpoints
-from ktui.adapters.topic_users.model import Check
-from ktui.adapters.topic_users.search import UserSearch
+from ktui.adapters.topics.users.mirrors import GroupCheckpoints
+from ktui.adapters.topics.users.model import Check
+from ktui.adapters.topics.users.search import UserSearch
 from ktui.frozen import frozen
 
 _TIMEOUT_S: Final = 6.0

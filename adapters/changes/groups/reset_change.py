@@ -12,7 +12,7 @@ from typing import Final
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import (
+from ktui.adapters.common.parsing.fields import (
     Field,
     FieldTimeContext,
     OneOf,
@@ -20,7 +20,7 @@ from ktui.adapters.parsing.fields import (
     parse_whole_number,
     parse_zoned_timestamp,
 )
-from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.common.parsing.timestamps import format_timestamp_ms
 from ktui.frozen import frozen
 
 _SEPARATOR: Final = re.compile(r"[\s,;]")

@@ -9,7 +9,7 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.user_sources import user_sources
 from ktui.adapters.common.formats import first_few
-from ktui.adapters.topic_users.streams import find_state_topics
+from ktui.adapters.topics.users.streams import find_state_topics
 
 _MAX_NAMES: Final = 2
 

@@ -51,10 +51,10 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Field, parse_whole_number
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.adapters.transactions.diagnosis import PartitionProducer, describe_leader_producers, diagnose
 from ktui.adapters.transactions.examination import coordinator_links
 from ktui.adapters.transactions.stable_offsets import read_offsets

@@ -66,9 +66,9 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Field, Values, parse_whole_number
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field, Values, parse_whole_number
 from ktui.frozen import frozen
 
 _POLICY = "cleanup.policy"

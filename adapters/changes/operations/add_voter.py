@@ -29,8 +29,8 @@ from ktui.adapters.cluster.problems.quorum_replicas import replacement_of, repli
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.common.formats import plural
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 

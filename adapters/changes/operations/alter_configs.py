@@ -46,7 +46,7 @@ from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.common.concurrency import gather_in_batches
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.common.formats import counted, plural
-from ktui.adapters.parsing.fields import Values
+from ktui.adapters.common.parsing.fields import Values
 from ktui.frozen import frozen
 
 _SINGLE_OPERATION = AlterConfigOperation()

@@ -1,6 +1,6 @@
 """Plans the moves that even out the brokers' disks, and runs them throttled and in batches.
 
-The planner (`placement/`) runs on a thread. Applying the plan hands its moves to `reassignments/batched/`, whose
+The planner (`partitions/`) runs on a thread. Applying the plan hands its moves to `reassignments/batched/`, whose
 journal lets another process resume or cancel them. `tui/text/disk_chart.py` draws any plan that sets `disks`.
 """
 
@@ -45,9 +45,9 @@ from ktui.adapters.changes.reassignments.layout import read_layout
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import NothingToDoError
-from ktui.adapters.parsing.fields import Values
-from ktui.adapters.placement.balance import plan_balance
-from ktui.adapters.placement.model import BalanceGoal, Move, PlacementPlan
+from ktui.adapters.common.parsing.fields import Values
+from ktui.adapters.partitions.balance import plan_balance
+from ktui.adapters.partitions.model import BalanceGoal, Move, PlacementPlan
 from ktui.frozen import frozen
 
 

@@ -33,7 +33,7 @@ from ktui.adapters.changes.reassignments.move_harms import stopped_write_harms
 from ktui.adapters.changes.reassignments.moving_topic import read_running
 from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.common.formats import counted
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 from ktui.frozen import frozen
 
 

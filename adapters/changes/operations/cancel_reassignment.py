@@ -56,8 +56,8 @@ from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted, ids
-from ktui.adapters.parsing.fields import Field, Values
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.common.parsing.fields import Field, Values
+from ktui.adapters.partitions.model import Replicas
 from ktui.frozen import frozen
 
 _UNKNOWN_OUTCOME_MESSAGE = (

@@ -18,12 +18,12 @@ from ktui.adapters.changes.evidence import Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.request_errors import PreconditionError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.connectors.config_file import read_config, read_initial_state
 from ktui.adapters.connectors.configuration import ConfigSecrets
 from ktui.adapters.connectors.worker import NOT_FOUND
-from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 

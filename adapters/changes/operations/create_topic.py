@@ -51,9 +51,9 @@ from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
 from ktui.adapters.common.concurrency import gather_pair, in_background
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Values
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Values
 from ktui.adapters.polling.scope import CHANGE, Scope
 
 

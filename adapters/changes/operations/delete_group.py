@@ -36,11 +36,11 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.request_errors import PreconditionError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.requests.delete_groups import delete_group
-from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 

@@ -32,11 +32,11 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.groups.requests.delete_groups import delete_offsets
 from ktui.adapters.groups.requests.share_offsets import delete_share_offsets
-from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 _SHARE_WARNING: Final = (

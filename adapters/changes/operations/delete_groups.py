@@ -42,9 +42,9 @@ from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.client.client import before_change
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
+from ktui.adapters.common.parsing.fields import Field, Values
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.groups.model import GroupListing
-from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
 MAX_BULK_GROUPS: Final = 50

@@ -29,8 +29,8 @@ from ktui.adapters.changes.quotas.quota_operation import (
 )
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.parsing.fields import Field, Values
 from ktui.adapters.common.request_errors import PreconditionError
-from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
 

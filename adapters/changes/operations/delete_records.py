@@ -54,10 +54,16 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.common.formats import counted, plural
+from ktui.adapters.common.parsing.fields import (
+    Field,
+    OneOf,
+    Values,
+    parse_whole_number,
+    parse_zoned_timestamp,
+)
+from ktui.adapters.common.parsing.timestamps import format_timestamp_ms, future_time_warning, iso_utc
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field, OneOf, Values, parse_whole_number, parse_zoned_timestamp
-from ktui.adapters.parsing.timestamps import format_timestamp_ms, future_time_warning, iso_utc
 from ktui.frozen import frozen
 
 _MAX_PLAN_LINES: Final = 200

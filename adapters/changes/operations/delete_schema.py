@@ -22,9 +22,9 @@ from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaO
 from ktui.adapters.changes.topics.configs import mask_secret_config
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import plural
+from ktui.adapters.common.parsing.fields import Field, parse_whole_number
 from ktui.adapters.common.request_errors import PreconditionError
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.adapters.records.decoding.registry_client import RegistryEndpointError, RegistryNotFoundError
 from ktui.adapters.schemas.subjects import (
     NotInRegistryError,

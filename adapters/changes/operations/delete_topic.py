@@ -55,8 +55,8 @@ from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.concurrency import gather_in_batches, gather_pair
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.last_attempt import LastAttempt
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field
 
 LATE_WRITE_WARNING = (
     "ktui checks for new records just before deleting. A record written after that check would be lost."

@@ -42,8 +42,8 @@ from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.concurrency import gather_in_batches
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.formats import counted, format_size, plural
+from ktui.adapters.common.parsing.fields import Field, Values
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
 _SINGLE_OPERATION = DeleteTopicOperation()

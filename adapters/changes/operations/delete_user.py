@@ -24,9 +24,9 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 

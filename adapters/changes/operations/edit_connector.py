@@ -22,12 +22,12 @@ from ktui.adapters.changes.preconditions import Preconditions, unchanged
 from ktui.adapters.changes.topic_spec import parse_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, NothingToDoError
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.connectors.config_file import read_settings
 from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
 from ktui.adapters.connectors.worker import config_request_body
-from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 _UNKNOWN_CONFIGURATION: Final = ConnectorConfig(declared=None)

@@ -24,9 +24,9 @@ from ktui.adapters.client.requests.elect_leaders import elect_preferred
 from ktui.adapters.cluster.partitions import Partition, can_elect_preferred
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 MAX_ELECTION_PARTITIONS: Final = 10_000

@@ -41,9 +41,9 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import NO_LEADER, partitions
 from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Field, Values
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from ktui.frozen import frozen
 

@@ -48,10 +48,10 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Field
+from ktui.adapters.common.parsing.timestamps import iso_utc
 from ktui.adapters.common.request_errors import PreconditionError, kafka_error
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field
-from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.transactions.verdict import COMPLETING_STATES, ONGOING
 from ktui.frozen import frozen
 

@@ -32,8 +32,8 @@ from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.update_features import update_features
 from ktui.adapters.common.errors import ConfigError, NothingToDoError
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.parsing.fields import Field
 from ktui.adapters.upgrades.facts import UpgradeFacts
 from ktui.adapters.upgrades.findings import FindingSeverity, FormatCommand
 from ktui.adapters.upgrades.levels import (

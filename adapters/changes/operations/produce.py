@@ -61,16 +61,16 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from ktui.adapters.common.formats import counted
-from ktui.adapters.common.request_errors import kafka_error
-from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import (
+from ktui.adapters.common.parsing.fields import (
     Field,
     FieldTimeContext,
     parse_positive_number,
     parse_whole_number,
     split_lines,
 )
-from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.common.parsing.sizes import parse_size_bytes
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, PARTITIONERS
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.line_report import LineReport

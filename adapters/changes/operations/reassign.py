@@ -94,11 +94,11 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Values
 from ktui.adapters.common.request_errors import PreconditionError, kafka_error
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.parsing.fields import Values
-from ktui.adapters.placement.model import DEFAULT_LIMIT, Move, PlacementPlan, Replicas
-from ktui.adapters.placement.notes import name_brokers
+from ktui.adapters.partitions.model import DEFAULT_LIMIT, Move, PlacementPlan, Replicas
+from ktui.adapters.partitions.notes import name_brokers
 from ktui.frozen import frozen
 
 MAX_REASSIGNED_PARTITIONS: Final = 1_000

@@ -16,10 +16,10 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.parsing.fields import Field, Values
 from ktui.adapters.common.request_errors import PreconditionError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.text_files import parse_commented_json, read_text
-from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.records.decoding.schema_files import detect_schema_type
 from ktui.adapters.schemas.check import CandidateSchema, check_compatibility
 from ktui.adapters.schemas.references import parse_references

@@ -31,8 +31,8 @@ from ktui.adapters.cluster.model import QuorumReplica
 from ktui.adapters.cluster.problems.quorum_replicas import replaced_voters, replacement_of
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.formats import plural
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.parsing.fields import Field
 from ktui.adapters.polling.configured_controllers import BOOTSTRAP, VOTERS, configured_controllers
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
 from ktui.frozen import frozen

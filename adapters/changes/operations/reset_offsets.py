@@ -67,14 +67,14 @@ from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartit
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted, first_few
+from ktui.adapters.common.parsing.fields import Values, ZonedTimestamp
+from ktui.adapters.common.parsing.timestamps import future_time_warning, iso_utc
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import STATUS
 from ktui.adapters.dlq.masks import DeadLetterMasks
 from ktui.adapters.groups.requests.commit_offsets import RESET_MARKER, commit_offsets
 from ktui.adapters.groups.requests.share_offsets import alter_share_offsets
-from ktui.adapters.parsing.fields import Values, ZonedTimestamp
-from ktui.adapters.parsing.timestamps import future_time_warning, iso_utc
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 

@@ -8,10 +8,6 @@ from dataclasses import replace
 from datetime import UTC
 from typing import Final
 
-from ktui.adapters.backups.backup import backup_warnings
-from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
-from ktui.adapters.backups.retention import cleanup_policies
-from ktui.adapters.backups.verification import VerifiedBackup
 from ktui.adapters.changes.config_units import Meant
 from ktui.adapters.changes.configs.new_topic import new_topic_harms
 from ktui.adapters.changes.copied_schemas import check_restored_ids, open_registry
@@ -62,7 +58,11 @@ from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.common.formats import counted, format_size
-from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.common.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.topics.backups.backup import backup_warnings
+from ktui.adapters.topics.backups.group_offsets import TopicGroups, read_topic_groups
+from ktui.adapters.topics.backups.retention import cleanup_policies
+from ktui.adapters.topics.backups.verification import VerifiedBackup
 
 _CREATE: Final = CreateTopicOperation()
 _UNKNOWN_CONFIG: Final = re.compile(r"Unknown topic config name: ([\w.]*\w)")

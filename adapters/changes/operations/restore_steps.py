@@ -9,9 +9,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.backups.backup import FAILOVER_TIMEOUTS
-from ktui.adapters.backups.batch_limits import sufficient_limit
-from ktui.adapters.backups.upload import Upload
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.groups.offsets_file import format_offsets_csv
 from ktui.adapters.changes.groups.reset_change import PlannedOffset, ResetOffsets, ResetTarget
@@ -48,6 +45,9 @@ from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.state_directory import (
     write_private,
 )
+from ktui.adapters.topics.backups.backup import FAILOVER_TIMEOUTS
+from ktui.adapters.topics.backups.batch_limits import sufficient_limit
+from ktui.adapters.topics.backups.upload import Upload
 
 _EXCEEDED_LIMITS: Final[Mapping[int, str]] = {
     ErrorCode.MESSAGE_TOO_LARGE: "max.message.bytes",

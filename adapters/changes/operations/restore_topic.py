@@ -27,8 +27,8 @@ from ktui.adapters.changes.restores.request import RESTORE_FIELDS, RETRY_ADVICE,
 from ktui.adapters.changes.topic_spec import CreateTopic, parse_configs, validate_create_topic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError, GuardError
+from ktui.adapters.common.parsing.fields import Values
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Values
 
 
 class RestoreTopicOperation(Operation[RestoreTopic]):
@@ -97,8 +97,8 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         )
 
     async def plan(self, context: PlanContext, change: RestoreTopic) -> PlanDraft:
-        from ktui.adapters.backups.verification import verify_backup
         from ktui.adapters.changes.operations.restore_planning import RestorePlanner
+        from ktui.adapters.topics.backups.verification import verify_backup
 
         backup = change.backup or await verify_backup(change.file)
         change = change.with_backup(backup)
@@ -126,8 +126,8 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         }
 
     def preconditions(self, change: RestoreTopic) -> Preconditions:
-        from ktui.adapters.backups.file_reader import file_stamp
         from ktui.adapters.changes.restores.target import require_inactive_group
+        from ktui.adapters.topics.backups.file_reader import file_stamp
 
         async def require_same_file(_: BrokerAdmin) -> None:
             if file_stamp(change.file) != stamp:

@@ -27,8 +27,8 @@ from ktui.adapters.changes.reassignments.balance_request import PACE_FIELDS, Req
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.batched.runner import run_moves
 from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.fields import Values
-from ktui.adapters.placement.model import Move
+from ktui.adapters.common.parsing.fields import Values
+from ktui.adapters.partitions.model import Move
 from ktui.frozen import frozen
 
 

@@ -60,6 +60,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import suggest
@@ -71,7 +72,6 @@ from ktui.adapters.dlq.journal import (
     read_journal,
 )
 from ktui.adapters.dlq.topic_log import TopicLog
-from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
 
 _CAUSE_ID_PATTERN: Final = re.compile("[0-9a-f]{8}")

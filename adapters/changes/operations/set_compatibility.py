@@ -13,9 +13,9 @@ from ktui.adapters.changes.preconditions import Preconditions, unchanged
 from ktui.adapters.changes.schemas.schema_operation import ALL_SUBJECTS, SchemaChange, SchemaOperation
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.common.errors import ConfigError, NothingToDoError
+from ktui.adapters.common.parsing.fields import Field, Values
 from ktui.adapters.common.request_errors import PreconditionError
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.schemas.compatibility_levels import COMPATIBILITY_LEVELS, INHERITED, NO_COMPATIBILITY
 from ktui.adapters.schemas.subjects import NotInRegistryError, RegistryStatusError, call_registry
 from ktui.frozen import frozen

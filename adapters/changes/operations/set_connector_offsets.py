@@ -13,9 +13,9 @@ from ktui.adapters.changes.connectors.offsets_operation import (
     Offsets,
 )
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.parsing.fields import Field, Values
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.offsets import merge_offsets, parse_offsets, read_offsets
-from ktui.adapters.parsing.fields import Field, Values
 
 
 class SetConnectorOffsets(ConnectorOffsetsChange):

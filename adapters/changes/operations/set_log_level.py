@@ -38,10 +38,10 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.broker_loggers import alter_logger
 from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.duration_text import format_exact_duration
+from ktui.adapters.common.parsing.durations import parse_duration_ms
+from ktui.adapters.common.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.adapters.common.request_errors import kafka_error
-from ktui.adapters.parsing.duration_text import format_exact_duration
-from ktui.adapters.parsing.durations import parse_duration_ms
-from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
 
 MAX_DURATION_MS: Final = 86_400_000

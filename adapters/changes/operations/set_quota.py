@@ -43,7 +43,7 @@ from ktui.adapters.changes.quotas.quota_operation import (
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError, NothingToDoError
-from ktui.adapters.parsing.fields import Values
+from ktui.adapters.common.parsing.fields import Values
 from ktui.frozen import frozen
 
 _PRINCIPAL_PREFIX: Final = "User:"

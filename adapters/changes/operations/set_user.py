@@ -26,10 +26,10 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
 
 MIN_ITERATIONS: Final = 4_096

@@ -48,8 +48,8 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.fields import Field, parse_whole_number
 from ktui.adapters.common.request_errors import kafka_error
-from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.frozen import frozen
 
 

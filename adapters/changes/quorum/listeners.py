@@ -15,7 +15,7 @@ from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.describe_cluster import controllers_by_id
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.common.parsing.fields import FieldTimeContext
 from ktui.adapters.polling.controller_roles import ROLES, has_controller_role
 from ktui.adapters.upgrades.nodes import CONTROLLER_TIMEOUT_S
 

@@ -24,9 +24,9 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode, Quorum
 from ktui.adapters.cluster.problems.quorum_replicas import is_dynamic, replicas_of
 from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.common.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.suggestions import STATUS, suggest
-from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
 
 STATIC_QUORUM: Final = (

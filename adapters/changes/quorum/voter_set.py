@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Collection, Mapping
 from typing import Final
 
+from ktui.adapters.brokers.safe_to_stop.majority import MAX_CAUGHT_UP_AGE_S, controller_quorum
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
 from ktui.adapters.cluster.model import ClusterSnapshot, Quorum
 from ktui.adapters.cluster.problems.controllers import quorum_majority
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.safe_to_stop.majority import MAX_CAUGHT_UP_AGE_S, controller_quorum
 from ktui.frozen import frozen
 
 _POLL_INTERVAL_S: Final = 0.2

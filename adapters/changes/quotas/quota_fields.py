@@ -18,7 +18,14 @@ from ktui.adapters.acls.quota_limits import (
 )
 from ktui.adapters.acls.quota_precedence import ADDRESS, CLIENT, KINDS, USER, Entity
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import Field, FieldParser, FieldTimeContext, OneOf, Values, parse_byte_rate
+from ktui.adapters.common.parsing.fields import (
+    Field,
+    FieldParser,
+    FieldTimeContext,
+    OneOf,
+    Values,
+    parse_byte_rate,
+)
 
 NAMED: Final = "named"
 OTHERS: Final = "default"

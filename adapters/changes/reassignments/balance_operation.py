@@ -27,7 +27,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 BALANCE_PERMISSIONS: Final = (
     PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.CLUSTER),

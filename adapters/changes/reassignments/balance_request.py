@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings
-from ktui.adapters.parsing.fields import (
+from ktui.adapters.common.parsing.fields import (
     Field,
     Values,
     parse_byte_rate,

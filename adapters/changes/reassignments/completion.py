@@ -16,7 +16,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.backoff import Attempts
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.formats import counted
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.partitions.model import Replicas
 
 _POLL_INTERVAL_FACTOR: Final = 5
 """The multiple of the usual poll interval that is used for reassignments, which are slow."""

@@ -14,7 +14,7 @@ from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.formats import format_size
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.partitions.model import Replicas
 
 SIZE_PERMISSION: Final = "Describe on Cluster"
 _MAX_LISTED_BROKERS: Final = 5

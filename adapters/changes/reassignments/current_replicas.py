@@ -9,7 +9,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.request_errors import PreconditionError, kafka_error
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.partitions.model import Replicas
 
 
 async def fetch_partitions(

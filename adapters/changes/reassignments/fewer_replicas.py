@@ -14,7 +14,7 @@ from ktui.adapters.changes.topics.warnings import min_isr_warning
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.common.formats import first_few
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.partitions.model import Replicas
 
 _MIN_ISR: Final = "min.insync.replicas"
 _MAX_NAMED_TOPICS: Final = 3

@@ -21,8 +21,8 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, WrongClusterError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.suggestions import STATUS
-from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout, PartitionState
-from ktui.adapters.placement.notes import name_brokers
+from ktui.adapters.partitions.model import BrokerLayout, ClusterLayout, PartitionLayout, PartitionState
+from ktui.adapters.partitions.notes import name_brokers
 
 
 async def read_layout(admin: BrokerAdmin, snapshot: ClusterSnapshot, timeout_s: float) -> ClusterLayout:

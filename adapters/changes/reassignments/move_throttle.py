@@ -35,7 +35,7 @@ from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.partitions.model import Replicas
 from ktui.frozen import frozen
 
 CONCURRENT_START_S: Final = 10.0

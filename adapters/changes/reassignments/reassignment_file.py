@@ -17,7 +17,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import parse_json_document, read_json
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.partitions.model import Replicas
 
 _MAX_DIGITS: Final = 40
 _ANY: Final = "any"

@@ -22,7 +22,7 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.partitions.model import Replicas
 
 _UNKNOWN_WARNING: Final = (
     "It is unknown whether these partitions are already being reassigned. If so, this reassignment replaces the "

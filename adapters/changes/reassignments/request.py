@@ -17,7 +17,7 @@ from ktui.adapters.changes.reassignments.reassignment_file import read_reassignm
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import (
+from ktui.adapters.common.parsing.fields import (
     Field,
     OneOf,
     parse_byte_rate,
@@ -25,8 +25,8 @@ from ktui.adapters.parsing.fields import (
     parse_positive_number,
     parse_whole_number,
 )
-from ktui.adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PlacementPlan, Replicas
-from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
+from ktui.adapters.partitions.model import DEFAULT_LIMIT, ClusterLayout, PlacementPlan, Replicas
+from ktui.adapters.partitions.replicas import plan_drain, plan_replication_factor
 from ktui.frozen import frozen
 
 ChosenPartitions = dict[str, tuple[int, ...]]

@@ -14,7 +14,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.state_directory import (
     write_private,
 )
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.partitions.model import Replicas
 
 _DIRECTORY: Final = "rollbacks"
 

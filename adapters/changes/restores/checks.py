@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
-from ktui.adapters.backups.batch_limits import batch_limits, find_oversized, sufficient_limit
-from ktui.adapters.backups.retention import retention_limit
-from ktui.adapters.backups.verification import VerifiedBackup
 from ktui.adapters.changes.restores.consequences import append_time_advice
 from ktui.adapters.changes.restores.request import CREATE_TIME, LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
 from ktui.adapters.changes.topics.configs import humanize_config_value
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
+from ktui.adapters.topics.backups.batch_limits import batch_limits, find_oversized, sufficient_limit
+from ktui.adapters.topics.backups.retention import retention_limit
+from ktui.adapters.topics.backups.verification import VerifiedBackup
 
 _UNLIMITED: Final = 2**63 - 1
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.backups.group_offsets import TopicGroups
-from ktui.adapters.backups.verification import VerifiedBackup
 from ktui.adapters.changes.restores.request import LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
+from ktui.adapters.topics.backups.group_offsets import TopicGroups
+from ktui.adapters.topics.backups.verification import VerifiedBackup
 
 _MAX_NAMED_GROUPS: Final = 10
 

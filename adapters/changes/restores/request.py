@@ -12,11 +12,11 @@ from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import Field, parse_path, parse_positive_number, split_lines
+from ktui.adapters.common.parsing.fields import Field, parse_path, parse_positive_number, split_lines
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui.adapters.backups.verification import VerifiedBackup
+    from ktui.adapters.topics.backups.verification import VerifiedBackup
 
 TIMESTAMP_TYPE: Final = "message.timestamp.type"
 CREATE_TIME = "CreateTime"

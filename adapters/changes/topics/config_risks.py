@@ -15,7 +15,7 @@ from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES
 from ktui.adapters.cluster.config_comparison import normalize_config_value
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.common.parsing.duration_text import format_exact_duration
 
 REMOTE_STORAGE: Final = "remote.storage.enable"
 _POLICY: Final = "cleanup.policy"

@@ -18,8 +18,8 @@ from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.client.requests.group_configs import describe_group_configs
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
-from ktui.adapters.parsing.duration_text import format_exact_duration
-from ktui.adapters.parsing.fields import Field, OneOf, parse_whole_number, split_lines
+from ktui.adapters.common.parsing.duration_text import format_exact_duration
+from ktui.adapters.common.parsing.fields import Field, OneOf, parse_whole_number, split_lines
 from ktui.frozen import frozen
 
 ALL_BROKERS: Final = ""

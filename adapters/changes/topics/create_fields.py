@@ -11,8 +11,14 @@ from ktui.adapters.cluster.fenced import fenced_brokers
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topic_names import topic_collision_error
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.durations import parse_duration_ms
-from ktui.adapters.parsing.fields import Field, FieldTimeContext, Values, parse_positive_number, split_lines
+from ktui.adapters.common.parsing.durations import parse_duration_ms
+from ktui.adapters.common.parsing.fields import (
+    Field,
+    FieldTimeContext,
+    Values,
+    parse_positive_number,
+    split_lines,
+)
 
 BROKERS_DEFAULT: Final = "broker default"
 POLICIES: Final = (BROKERS_DEFAULT, "delete", "compact", "compact,delete")

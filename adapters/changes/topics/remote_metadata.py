@@ -6,7 +6,7 @@ from typing import Final
 
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
-from ktui.adapters.parsing.fields import Field
+from ktui.adapters.common.parsing.fields import Field
 
 OVERRIDE: Final = Field(
     "ignores_tiered_storage",

@@ -20,7 +20,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.parsing.fields import Field, FieldTimeContext
+from ktui.adapters.common.parsing.fields import Field, FieldTimeContext
 from ktui.frozen import frozen
 
 MECHANISMS: Final = (SHA_256, SHA_512)

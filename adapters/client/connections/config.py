@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.authentication.security import (
+from ktui.adapters.client.authentication.security import (
     CONNECT_HOST_CHECK,
     PLAINTEXT,
     REGISTRY_HOST_CHECK,
@@ -15,10 +15,10 @@ from ktui.adapters.authentication.security import (
     TlsSettings,
 )
 from ktui.adapters.client.connections.advertised_brokers import AdvertisedBrokers
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -57,7 +57,7 @@ def security_for(given: Security | None, path: str | None) -> Security:
     """Return the settings of the named file, or else the given ones, or else plaintext. Raises ConfigError."""
     if not path:
         return given or PLAINTEXT
-    from ktui.adapters.authentication.client_properties import read_security
+    from ktui.adapters.client.authentication.client_properties import read_security
 
     return read_security(path)
 

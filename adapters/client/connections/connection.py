@@ -19,17 +19,17 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.authentication.certificate_validity import (
+from ktui.adapters.client.authentication.certificate_validity import (
     CertificateValidity,
     client_certificate_validity,
 )
-from ktui.adapters.authentication.credential_reloader import CredentialReloader
-from ktui.adapters.authentication.login_limiter import ClusterLoginLimiter
-from ktui.adapters.authentication.oauth import TokenRejectedError
-from ktui.adapters.authentication.security import KerberosLogin, Security, TlsSettings
-from ktui.adapters.authentication.tls import create_ssl_context
-from ktui.adapters.authentication.tls_reloader import TlsReloader
-from ktui.adapters.authentication.token_source import create_token_source
+from ktui.adapters.client.authentication.credential_reloader import CredentialReloader
+from ktui.adapters.client.authentication.login_limiter import ClusterLoginLimiter
+from ktui.adapters.client.authentication.oauth import TokenRejectedError
+from ktui.adapters.client.authentication.security import KerberosLogin, Security, TlsSettings
+from ktui.adapters.client.authentication.tls import create_ssl_context
+from ktui.adapters.client.authentication.tls_reloader import TlsReloader
+from ktui.adapters.client.authentication.token_source import create_token_source
 from ktui.adapters.client.connections import response_times as timing
 from ktui.adapters.client.connections.dial import CURRENT_DIAL, DialProgress
 from ktui.adapters.client.connections.link import VersionRange
@@ -159,7 +159,7 @@ class ConnectionOpener:
         self._rereading.retry_now()
         self._tls_reloader.retry_now()
         if isinstance(self.security.login, KerberosLogin):
-            from ktui.adapters.authentication.kerberos import retry_keytab_now
+            from ktui.adapters.client.authentication.kerberos import retry_keytab_now
 
             retry_keytab_now(self.security.login)
         if self.tokens is not None:

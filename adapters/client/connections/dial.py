@@ -12,9 +12,9 @@ from typing import Final
 
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.connections.resolve import ResolvedAddresses, SockAddr
+from ktui.adapters.client.tunnels.sockets import enable_keepalive
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
-from ktui.adapters.tunnels.sockets import enable_keepalive
 from ktui.frozen import mutable
 
 _STAGGER_S: Final = 0.25

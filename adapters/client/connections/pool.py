@@ -11,8 +11,8 @@ from types import MappingProxyType
 from typing import Final
 from weakref import WeakSet
 
-from ktui.adapters.authentication.certificate_validity import CertificateValidity
-from ktui.adapters.authentication.security import PLAINTEXT, Security
+from ktui.adapters.client.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.client.authentication.security import PLAINTEXT, Security
 from ktui.adapters.client.connections.any_broker import PreferredEndpoints
 from ktui.adapters.client.connections.attempt import ConnectAttempt
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBrokerError

@@ -8,16 +8,17 @@ import string
 import time
 from collections.abc import Sequence
 
-from ktui.adapters.authentication.certificate_validity import client_certificate_validity
-from ktui.adapters.authentication.credential_files import token_path
-from ktui.adapters.authentication.oauth import TokenError
-from ktui.adapters.authentication.security import (
+from ktui.adapters.client.authentication.certificate_validity import client_certificate_validity
+from ktui.adapters.client.authentication.credential_files import token_path
+from ktui.adapters.client.authentication.oauth import TokenError
+from ktui.adapters.client.authentication.security import (
     AwsLogin,
     KerberosLogin,
     OAuthLogin,
     PasswordLogin,
     Security,
 )
+from ktui.adapters.client.tunnels.tunnel import TunnelError
 from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
@@ -29,7 +30,6 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.open_files import TOO_MANY_OPEN_FILES, is_out_of_files
 from ktui.adapters.common.password_hints import describe_stray_whitespace
-from ktui.adapters.tunnels.tunnel import TunnelError
 
 _NOT_TLS = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNEXPECTED_MESSAGE", "HTTP_REQUEST"})
 _CLIENT_CERTIFICATE_ALERTS = (

@@ -9,14 +9,14 @@ from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.authentication.security import Security
 from ktui.adapters.client.connections.dial import DialProgress, dial
 from ktui.adapters.client.connections.resolve import Resolver
+from ktui.adapters.client.tunnels.tunnel import Tunnel, TunnelError
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind, TunnelConnectError
-from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 
 _MAX_TUNNEL_DISTANCE_S: Final = 1.0
 """A tunnel that takes longer to open a socket was logging in, which says nothing about the distance."""

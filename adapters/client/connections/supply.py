@@ -9,7 +9,7 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui.adapters.authentication.login_limiter import HAS_LOGIN_PRIORITY
+from ktui.adapters.client.authentication.login_limiter import HAS_LOGIN_PRIORITY
 from ktui.adapters.client.connections.attempt import MIN_ATTEMPT_S, ConnectAttempt
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.lane import Lane

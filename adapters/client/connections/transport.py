@@ -13,10 +13,10 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
-from ktui.adapters.authentication.certificate_validity import CertificateValidity, peer_validity
-from ktui.adapters.authentication.oauth import OAuthAuthenticator, TokenError, token_expiry
-from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
-from ktui.adapters.authentication.token_source import TokenSource
+from ktui.adapters.client.authentication.certificate_validity import CertificateValidity, peer_validity
+from ktui.adapters.client.authentication.oauth import OAuthAuthenticator, TokenError, token_expiry
+from ktui.adapters.client.authentication.security import KerberosLogin, PasswordLogin, Security
+from ktui.adapters.client.authentication.token_source import TokenSource
 from ktui.adapters.client.connections.aiokafka_imports import (
     AbstractTokenProvider,
     AIOKafkaConnection,
@@ -34,13 +34,13 @@ from ktui.adapters.client.connections.reasons import (
 )
 from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
 from ktui.adapters.client.connections.socket_opener import SocketOpener
+from ktui.adapters.client.tunnels.tunnel import TunnelError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, Explanation, FailureKind, ProtocolError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.tunnels.tunnel import TunnelError
 
 if TYPE_CHECKING:
-    from ktui.adapters.authentication.kerberos import KerberosAuthenticator
+    from ktui.adapters.client.authentication.kerberos import KerberosAuthenticator
 
 MAX_RESPONSE_BYTES: Final = 256 << 20
 """The maximum size of a response. Metadata for a million partitions is about 45 MB."""
@@ -216,7 +216,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     def authenticator_gssapi(self) -> KerberosAuthenticator:
         """Return the authenticator that aiokafka uses for Kerberos."""
-        from ktui.adapters.authentication.kerberos import KerberosAuthenticator
+        from ktui.adapters.client.authentication.kerberos import KerberosAuthenticator
 
         credentials = self._connector.security.login
         assert isinstance(credentials, KerberosLogin)

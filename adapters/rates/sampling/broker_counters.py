@@ -14,19 +14,19 @@ from functools import cached_property
 from typing import Final
 from urllib.parse import urlsplit
 
-from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.authentication.tls import create_https_context
+from ktui.adapters.client.authentication.security import TlsSettings
+from ktui.adapters.client.authentication.tls import create_https_context
+from ktui.adapters.client.http.client import HttpClient
+from ktui.adapters.client.http.errors import HttpError, Outcome, ResponseTooLargeError
+from ktui.adapters.client.tunnels.redaction import redact_url_credentials
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.cluster.model import ClusterSnapshot, broker_location
 from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, ProtocolError
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.http.client import HttpClient
-from ktui.adapters.http.errors import HttpError, Outcome, ResponseTooLargeError
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.exact import BrokerCounters, ExactRates
 from ktui.adapters.rates.metrics_text import full_jolokia_request, parse_jolokia, parse_prometheus
-from ktui.adapters.tunnels.redaction import redact_url_credentials
-from ktui.adapters.tunnels.tunnel import Tunnel
 
 TIMEOUT_S: Final = 60.0
 """The time limit for a scrape. The JMX exporter can be very slow on a broker with many partitions."""

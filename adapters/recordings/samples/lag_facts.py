@@ -7,9 +7,9 @@ from math import inf
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, PartitionFacts, UnreadRecord
-from ktui.adapters.groups.causes.inspection import leaderless_issues
 from ktui.adapters.groups.model import GroupDetail, GroupPartition
+from ktui.adapters.groups.why.facts import GroupFacts, OffsetMove, PartitionFacts, UnreadRecord
+from ktui.adapters.groups.why.inspection import leaderless_issues
 
 KeyAt = Callable[[TopicPartition, float], bytes | None]
 """A function that returns the key of a partition's first record at or after a time."""

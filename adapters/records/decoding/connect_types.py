@@ -13,7 +13,7 @@ from decimal import Decimal
 from typing import Any, Final
 
 from ktui.adapters.common.exact_json import ExactFloat
-from ktui.adapters.parsing.instants import parse_instant
+from ktui.adapters.common.parsing.instants import parse_instant
 
 ConnectSchema = dict[str, Any]
 Conversion = Callable[[Any, ConnectSchema], object]

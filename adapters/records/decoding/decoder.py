@@ -27,9 +27,9 @@ from ktui.adapters.common.decoded_text import (
 )
 from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.masking import MASK, NO_MASKS, Masks, find_hidden_values, quotable_texts
+from ktui.adapters.common.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, schema_id
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.binary_keys import read_binary
 from ktui.adapters.records.decoding.command import DecoderCommandError, DecoderProcess
 from ktui.adapters.records.decoding.command_reader import CommandReader

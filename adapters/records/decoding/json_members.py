@@ -9,7 +9,7 @@ from functools import lru_cache
 from operator import attrgetter, itemgetter
 from typing import Any, Final
 
-from ktui.adapters.parsing.json_fields import ABSENT, FieldPath, PathStep
+from ktui.adapters.common.parsing.json_fields import ABSENT, FieldPath, PathStep
 
 UNREAD: Final = sentinel("UNREAD")
 """The cell of a document that only a parser of whole documents can decide about, such as an array or damaged JSON."""

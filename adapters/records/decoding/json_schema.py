@@ -6,7 +6,7 @@ from typing import Any
 
 from ktui.adapters.common.decoded_text import SchemaReader
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui.adapters.parsing.json_fields import try_parse_json
+from ktui.adapters.common.parsing.json_fields import try_parse_json
 from ktui.adapters.records.decoding.connect_types import (
     DECIMAL,
     LOGICAL_NAMES,

@@ -21,12 +21,12 @@ from functools import lru_cache
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui.adapters.authentication.security import REGISTRY_HOST_CHECK, TlsSettings
-from ktui.adapters.authentication.tls import create_https_context
+from ktui.adapters.client.authentication.security import REGISTRY_HOST_CHECK, TlsSettings
+from ktui.adapters.client.authentication.tls import create_https_context
+from ktui.adapters.client.http.client import HttpClient
+from ktui.adapters.client.http.errors import HttpError, Outcome
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
-from ktui.adapters.http.client import HttpClient
-from ktui.adapters.http.errors import HttpError, Outcome
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 SchemaId = int | UUID

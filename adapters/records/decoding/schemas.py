@@ -9,7 +9,8 @@ from dataclasses import field, replace
 from functools import lru_cache, partial
 from typing import Final
 
-from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.client.authentication.security import TlsSettings
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
@@ -27,7 +28,6 @@ from ktui.adapters.records.decoding.registry_client import (
     SubjectSchemaId,
     parse_registry_url,
 )
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 __all__ = [

@@ -19,7 +19,7 @@ from referencing.jsonschema import DRAFT7
 
 from ktui.adapters.common.decoded_text import SchemaReader
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui.adapters.parsing.safe_regex import matches_schema_pattern
+from ktui.adapters.common.parsing.safe_regex import matches_schema_pattern
 from ktui.adapters.records.decoding.connect_types import convert, write_logical
 from ktui.adapters.records.decoding.json_schema import connect_schema, create_json_reader
 from ktui.adapters.records.decoding.registry_client import Schema

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.common.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.filters.conditions import RecordContents, Verdicts
 from ktui.adapters.records.filters.filter import Filter
 

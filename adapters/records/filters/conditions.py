@@ -13,7 +13,7 @@ from functools import lru_cache
 from typing import Any, ClassVar, Final, NamedTuple, Protocol
 
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
-from ktui.adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
+from ktui.adapters.common.parsing.json_fields import ABSENT, Expression, try_parse_json
 from ktui.adapters.records.decoding.binary_keys import in_hex, is_undecoded
 from ktui.adapters.records.filters.json_escapes import search_with_escapes
 from ktui.adapters.records.filters.needles import encode_length, regex_needles

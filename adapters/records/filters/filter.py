@@ -9,8 +9,8 @@ from functools import cached_property, lru_cache, partial
 from typing import Final, Protocol
 
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.common.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.common.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.filters.conditions import (
     KEY_CONDITIONS,
     AnyOf,

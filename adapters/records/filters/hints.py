@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from itertools import pairwise
 from typing import Final
 
-from ktui.adapters.parsing.json_fields import FieldComparison, FieldRegexMatch
+from ktui.adapters.common.parsing.json_fields import FieldComparison, FieldRegexMatch
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.wider import partial_key_filter

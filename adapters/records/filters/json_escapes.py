@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Final
 
-from ktui.adapters.parsing.safe_regex import safe_search
+from ktui.adapters.common.parsing.safe_regex import safe_search
 
 _REQUIRED_ESCAPES: Final = {'"': '\\"', "\\": r"\\", "\n": r"\n", "\r": r"\r", "\t": r"\t"}
 _ESCAPES: Final = re.compile(r'(?:\\(?:u[0-9a-fA-F]{4}|["\\/bfnrt]))+')

@@ -21,7 +21,7 @@ Terms:
     trace:id=4bf92f35…                                      a trace or correlation ID in the common headers
     partition=0,4-6
     time>=2026-11-23 13:00  time<-5m                        times, as in --from
-    .customer == "c42"  amount > 100  .items[].sku = B2     fields of JSON values, see `parsing/json_field_syntax.py`
+    .customer == "c42"  amount > 100  .items[].sku = B2     fields of JSON values, see `json_field_syntax.py`
     "status": "failed"                                      a JSON field, as pasted from a record
 
 Spaces are allowed around operators. `==` is the same as `=`, and `!=` and `!~` negate. Invalid syntax is an error:
@@ -34,7 +34,7 @@ import re
 from datetime import UTC, tzinfo
 from typing import Final
 
-from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.common.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.key_words import is_comparison, key_filter_for

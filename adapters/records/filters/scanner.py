@@ -6,7 +6,7 @@ import json
 import re
 from typing import Final, NamedTuple, NoReturn
 
-from ktui.adapters.parsing.json_field_syntax import QUOTED
+from ktui.adapters.common.parsing.json_field_syntax import QUOTED
 from ktui.adapters.records.key_values import WINDOW_SUFFIX
 
 _OPERATOR_PATTERN: Final = r"==|=~|!=|!~|<>|<=|>=|\^=|\*=|=|<|>|~"

@@ -13,7 +13,7 @@ from enum import Enum, auto
 from functools import partial
 from typing import Final, NamedTuple
 
-from ktui.adapters.parsing.json_field_syntax import (
+from ktui.adapters.common.parsing.json_field_syntax import (
     NAME,
     QUOTED,
     parse_bare_literal,
@@ -21,7 +21,7 @@ from ktui.adapters.parsing.json_field_syntax import (
     unquote,
     unquote_json,
 )
-from ktui.adapters.parsing.json_fields import (
+from ktui.adapters.common.parsing.json_fields import (
     FieldComparison,
     FieldExists,
     FieldPath,

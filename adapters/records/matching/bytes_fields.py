@@ -11,7 +11,7 @@ from typing import Final
 
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
-from ktui.adapters.parsing.json_fields import Expression, FieldComparison, FieldRegexMatch
+from ktui.adapters.common.parsing.json_fields import Expression, FieldComparison, FieldRegexMatch
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.matching.byte_notations import ByteNotations
 

@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
-from ktui.adapters.parsing.json_fields import ABSENT, try_parse_json
+from ktui.adapters.common.parsing.json_fields import ABSENT, try_parse_json
 from ktui.adapters.records.decoding.connect_json import unwrap_envelope
 from ktui.adapters.records.decoding.formats import as_json, is_text, read_scalar
 from ktui.adapters.records.decoding.plain import read_plain

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MASK
-from ktui.adapters.parsing.json_fields import FieldPath
+from ktui.adapters.common.parsing.json_fields import FieldPath
 from ktui.adapters.records.decoding.binary_keys import is_undecoded, read_binary
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.stray_bytes import is_binary_key

@@ -12,7 +12,7 @@ from typing import Any, Final
 from ktui.adapters.common.columns import map_distinct
 from ktui.adapters.common.decoded_text import TYPE_FIELD, DecodedText
 from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.json_fields import (
+from ktui.adapters.common.parsing.json_fields import (
     ABSENT,
     Expression,
     FieldComparison,
@@ -24,7 +24,7 @@ from ktui.adapters.parsing.json_fields import (
     WildcardStep,
     try_parse_json,
 )
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.common.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.json_members import UNREAD
 from ktui.adapters.records.filters.conditions import Verdicts
 from ktui.adapters.records.matching.bytes_fields import BytesFieldTest

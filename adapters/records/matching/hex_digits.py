@@ -9,7 +9,7 @@ from uuid import UUID
 
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
-from ktui.adapters.parsing.safe_regex import safe_search
+from ktui.adapters.common.parsing.safe_regex import safe_search
 from ktui.adapters.records.decoding.formats import is_text
 from ktui.adapters.records.decoding.windows import split_window
 from ktui.adapters.records.filters import conditions as c

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
-from ktui.adapters.parsing.json_fields import Expression, FieldComparison
+from ktui.adapters.common.parsing.json_fields import Expression, FieldComparison
 from ktui.adapters.records.key_values import as_number, field_views, key_value, parse_key, with_decimals
 from ktui.adapters.records.matching.fields import FieldTest
 

@@ -20,7 +20,7 @@ from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFo
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.common.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.formats import is_text, read_scalar

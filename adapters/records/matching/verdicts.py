@@ -16,8 +16,8 @@ from typing import Any
 from ktui.adapters.common.columns import scatter
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import NO_MASKS
+from ktui.adapters.common.parsing.safe_regex import search_all
 from ktui.adapters.common.schema_ids import ID_HEADERS
-from ktui.adapters.parsing.safe_regex import search_all
 from ktui.adapters.records.decoding.batch_reader import ReadingGroup, read_together
 from ktui.adapters.records.decoding.formats import decode_if_text
 from ktui.adapters.records.decoding.json_members import JsonMembers

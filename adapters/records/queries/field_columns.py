@@ -9,7 +9,7 @@ from json.encoder import encode_basestring
 from typing import Any, NamedTuple
 
 from ktui.adapters.common.columns import scatter
-from ktui.adapters.parsing.json_fields import ABSENT, FieldPath
+from ktui.adapters.common.parsing.json_fields import ABSENT, FieldPath
 from ktui.adapters.records.decoding.json_members import UNREAD, JsonMembers
 from ktui.adapters.records.decoding.stray_bytes import repair_json
 from ktui.adapters.records.queries.json_values import Selected, dump_value, parse_document, select

@@ -15,8 +15,8 @@ from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import TYPE_FIELD, DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import dump_exact_json
 from ktui.adapters.common.masking import MASK
-from ktui.adapters.parsing.json_fields import FieldPath
-from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.common.parsing.json_fields import FieldPath
+from ktui.adapters.common.parsing.timestamps import iso_utc
 from ktui.adapters.records.decoding.batch_reader import DecodedBatch, ReadingGroup, decode_batches
 from ktui.adapters.records.decoding.binary_keys import in_hex
 from ktui.adapters.records.decoding.decoder import Decoder

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui.adapters.parsing.durations import parse_duration_ms
-from ktui.adapters.parsing.json_field_syntax import parse_field_path
+from ktui.adapters.common.parsing.durations import parse_duration_ms
+from ktui.adapters.common.parsing.json_field_syntax import parse_field_path
 from ktui.adapters.records.query_spec import RecordField
 
 BUILT_IN_FIELDS: Final = ("key", "value", "topic", "partition", "offset", "time", "size")

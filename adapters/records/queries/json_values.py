@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from json.encoder import encode_basestring
 from typing import Final
 
-from ktui.adapters.parsing.json_fields import ABSENT, FieldPath
+from ktui.adapters.common.parsing.json_fields import ABSENT, FieldPath
 from ktui.adapters.records.query_spec import Absence, FieldValue
 
 Selected = FieldValue | tuple[str, ...]

@@ -16,7 +16,7 @@ from typing import Final
 from ktui.adapters.common.columns import pick
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted, plural
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.common.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.filters.batch_matches import BatchMatches
 from ktui.adapters.records.filters.conditions import (

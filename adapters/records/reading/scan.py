@@ -27,7 +27,7 @@ from ktui.adapters.client.batches.record_batch import (
     RecordBatch,
 )
 from ktui.adapters.common.errors import AdapterError, ProtocolError
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.common.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.format_sample import FormatSampler
 from ktui.adapters.records.filters.batch_matches import BatchMatches
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS

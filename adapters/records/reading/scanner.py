@@ -20,8 +20,8 @@ from ktui.adapters.client.fetching.record_set import RecordSet
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.idle_ui import wait_for_idle_ui
 from ktui.adapters.common.offset_account import OffsetAccount
+from ktui.adapters.common.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.common.steps import StepTimer
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.command import DecoderCommandError
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor

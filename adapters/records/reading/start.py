@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, Protocol
 
-from ktui.adapters.authentication.client_properties import read_rack
+from ktui.adapters.client.authentication.client_properties import read_rack
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -20,8 +20,8 @@ from ktui.adapters.common.data_formats import (
 )
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.common.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.common.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.filters.filter import Filter

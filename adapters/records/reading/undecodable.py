@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.parsing.json_fields import ABSENT, try_parse_json
+from ktui.adapters.common.parsing.json_fields import ABSENT, try_parse_json
 from ktui.adapters.records.decoding.writer_schema import detect_writer_schema
 from ktui.adapters.records.matching.part_reader import KEYS_AS_BYTES as KEYS_AS_BYTES
 

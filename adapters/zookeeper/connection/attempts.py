@@ -14,6 +14,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
+from ktui.adapters.client.tunnels.sockets import enable_nodelay
+from ktui.adapters.client.tunnels.tunnel import Tunnel, TunnelError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     ConnectError,
@@ -24,8 +26,6 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.open_files import is_out_of_files
-from ktui.adapters.tunnels.sockets import enable_nodelay
-from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui.adapters.zookeeper.connection.buffered_socket import BufferedSocket
 
 _STEP_ORDER: Final = list(ConnectStep)

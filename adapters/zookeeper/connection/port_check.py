@@ -9,9 +9,9 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
+from ktui.adapters.client.tunnels.tunnel import Tunnel, TunnelError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui.adapters.zookeeper.connection.attempts import CONNECT_TIMEOUT_S, dial
 
 _RELAY_WAIT_S: Final = 1.0

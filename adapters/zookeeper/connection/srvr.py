@@ -7,9 +7,9 @@ import socket
 import time
 from typing import Final
 
+from ktui.adapters.client.tunnels.tunnel import TunnelError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, FailureKind
-from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.adapters.zookeeper.connection.attempts import CONNECT_TIMEOUT_S, describe_dial_error, dial
 from ktui.adapters.zookeeper.connection.port_check import check_port
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig

@@ -14,11 +14,12 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.authentication.jaas import LoginModule, format_jaas
-from ktui.adapters.authentication.key_stores import StoreOptions, StorePurpose, read_store
-from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.authentication.tls import create_ssl_context
-from ktui.adapters.authentication.tls_restrictions import TlsRestrictions, parse_restrictions
+from ktui.adapters.client.authentication.jaas import LoginModule, format_jaas
+from ktui.adapters.client.authentication.key_stores import StoreOptions, StorePurpose, read_store
+from ktui.adapters.client.authentication.security import TlsSettings
+from ktui.adapters.client.authentication.tls import create_ssl_context
+from ktui.adapters.client.authentication.tls_restrictions import TlsRestrictions, parse_restrictions
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
@@ -28,7 +29,6 @@ from ktui.adapters.common.java_properties import (
 )
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.zookeeper.connection.zk_sasl import INLINE, ZkSasl, parse_zk_sasl, unusable_reason
 from ktui.frozen import frozen
 
@@ -115,7 +115,7 @@ def load_target_zk_config(target: ConnectionConfig) -> ZkConfig:
     """Return the settings from `--zk-config`, or else from `--server-config`. Raises ConfigError."""
     if target.zk_config or not target.server_config:
         return load_zk_config(target.zk_config, target.via)
-    from ktui.adapters.authentication.server_properties import ServerProperties
+    from ktui.adapters.client.authentication.server_properties import ServerProperties
 
     server = ServerProperties(target.server_config)
     entries = server.zookeeper_tls()

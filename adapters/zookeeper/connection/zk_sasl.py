@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from importlib.util import find_spec
 from typing import Final
 
-from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
-from ktui.adapters.authentication.jaas_file import read_login_module
+from ktui.adapters.client.authentication.jaas import LoginModule, parse_jaas
+from ktui.adapters.client.authentication.jaas_file import read_login_module
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.extras import requires_extra
 from ktui.adapters.common.secret import Secret

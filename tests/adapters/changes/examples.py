@@ -63,7 +63,7 @@ from ktui.adapters.common.state_directory import (
     default_state_directory,
 )
 from ktui.adapters.connectors.offsets import parse_offsets
-from ktui.adapters.placement.model import Move, PlacementPlan
+from ktui.adapters.partitions.model import Move, PlacementPlan
 from ktui.adapters.records.writing.new_records import NewRecord, NewRecords
 from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker

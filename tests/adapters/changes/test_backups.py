@@ -9,7 +9,6 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.backups.backup import BackupOptions
 from ktui.adapters.changes.backups import back_up_by_name
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.guard import GuardName
@@ -27,6 +26,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     RequestError,
 )
+from ktui.adapters.topics.backups.backup import BackupOptions
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.forwarded_cluster import Forwarded
 from tests.adapters.changes.scenarios import with_orders

@@ -10,7 +10,7 @@ from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.parsing.fields import FieldError, FieldTimeContext, parse_field_value
+from ktui.adapters.common.parsing.fields import FieldError, FieldTimeContext, parse_field_value
 from ktui.adapters.polling.scope import LIVE
 from tests.adapters.changes.examples import EXAMPLES
 

@@ -25,7 +25,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import GuardError, NoResponseError
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import kraft, partition, topic
 

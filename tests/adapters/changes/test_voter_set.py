@@ -7,10 +7,10 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters.brokers.safe_to_stop.majority import MAX_CAUGHT_UP_AGE_S
 from ktui.adapters.changes.quorum import voter_set
 from ktui.adapters.changes.quorum.voter_set import VoterSet, confirm_live_voters
 from ktui.adapters.cluster.model import Quorum, QuorumReplica
-from ktui.adapters.safe_to_stop.majority import MAX_CAUGHT_UP_AGE_S
 from tests.support.virtual_time import run_virtual
 
 

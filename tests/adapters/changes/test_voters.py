@@ -26,7 +26,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.common.parsing.fields import FieldTimeContext
 from tests.adapters.changes.scenarios import with_quorum
 from tests.support.broker_faults import OLD_DISK
 from tests.support.clusters.simulated.cluster import SimulatedCluster

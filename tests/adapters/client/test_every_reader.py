@@ -19,7 +19,6 @@ from unittest.mock import patch
 
 import pytest
 
-from ktui.adapters.backups.backup import BackupOptions, back_up_topic, backup_warnings
 from ktui.adapters.changes.groups.partition_reads import record_to_skip
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
@@ -38,11 +37,11 @@ from ktui.adapters.dlq.journal import (
     check_batch_outcome,
 )
 from ktui.adapters.dlq.originals import OriginalFetcher
-from ktui.adapters.groups.causes.facts import PartitionFacts
-from ktui.adapters.groups.causes.inspector import PartitionInspector
 from ktui.adapters.groups.history.log_reader import read_group_log
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.unread import read_first_records
+from ktui.adapters.groups.why.facts import PartitionFacts
+from ktui.adapters.groups.why.inspector import PartitionInspector
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.key_stats.sampler import sample_keys
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
@@ -58,6 +57,7 @@ from ktui.adapters.records.resend.lookups import fetch_full_record
 from ktui.adapters.records.search.start import open_search
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Earliest, LastRecords
+from ktui.adapters.topics.backups.backup import BackupOptions, back_up_topic, backup_warnings
 from tests.adapters.records.reading.start_offsets import look_up_starts
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clusters.simulated.partition import (

@@ -17,11 +17,11 @@ from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.cluster.model import Controller
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.live.reducer import TimelineReducer
-from ktui.tui.cli.cluster.status_json import count_unhealthy_partitions, unhealthy_partitions
 from ktui.tui.cli.exits import ExitCode
+from ktui.tui.cli.status.json import count_unhealthy_partitions, unhealthy_partitions
 from tests.adapters.cluster.clusters import broker, partition, stamp, state
 from tests.support.clusters.tables import build_table
-from tests.tui.cli.cluster.exit_codes import status_exit_code
+from tests.tui.cli.status.exit_codes import status_exit_code
 
 ONE_REPLICA = build_table([partition(0, replicas=(1,), isr=(1,))])
 

@@ -11,7 +11,7 @@ from ktui.adapters.common.formats import (
     format_throughput,
     name_brokers,
 )
-from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.common.parsing.sizes import parse_size_bytes
 from ktui.tui.text.formats import size
 
 

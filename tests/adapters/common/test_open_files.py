@@ -7,7 +7,7 @@ import resource
 
 import pytest
 
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.authentication.security import Security
 from ktui.adapters.client.connections.reasons import describe_connect_error
 from ktui.adapters.common.errors import ConnectStep, FailureKind
 from ktui.adapters.common.open_files import raise_open_file_limit

@@ -7,7 +7,7 @@ import traceback
 
 import pytest
 
-from ktui.adapters.authentication.security import Mechanism, OAuthLogin, PasswordLogin, Security
+from ktui.adapters.client.authentication.security import Mechanism, OAuthLogin, PasswordLogin, Security
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.secret import Secret
 

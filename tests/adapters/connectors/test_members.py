@@ -8,7 +8,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.connectors.members import ConnectMembers
 from ktui.adapters.connectors.model import Connector, ConnectorTask
-from ktui.adapters.timeline.connector_changes import ConnectorChangeDetector
+from ktui.adapters.events.connector_changes import ConnectorChangeDetector
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 from tests.support.clusters.responding_link import RespondingLink

@@ -7,7 +7,6 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.alerts.causes import problem_observations
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.activity.ledger import ActivityLedger
 from ktui.adapters.groups.activity.progress import Interruptions, Progress
@@ -23,6 +22,7 @@ from ktui.adapters.groups.unread import FirstRecord
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.watch.alerts.causes import problem_observations
 from ktui.tui.cells.group_attention import attention_rank, has_just_stopped
 from ktui.tui.cells.lag_cells import catch_up_cell, status_cell
 from tests.adapters.groups.problem_builders import NOW, detail, found, part, view

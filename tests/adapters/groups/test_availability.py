@@ -9,7 +9,6 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.alerts.causes import is_confirmed_recovered
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError
@@ -23,6 +22,7 @@ from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.watch.alerts.causes import is_confirmed_recovered
 from ktui.tui.cli.groups import history, opening, reading
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running

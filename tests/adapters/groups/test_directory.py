@@ -19,7 +19,7 @@ from ktui.adapters.common.errors import RequestError
 from ktui.adapters.groups.directory import GroupDirectory
 from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
 from ktui.adapters.groups.listed_groups import ListedGroups
-from ktui.adapters.topic_users.groups import GroupScan
+from ktui.adapters.topics.users.groups import GroupScan
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.groups import OFFSETS_PARTITIONS
 from tests.support.clusters.simulated.presets import coordinating_cluster
@@ -230,7 +230,7 @@ async def test_plans_know_whether_they_have_seen_every_group(
 
 
 async def test_scan_of_many_topics_does_not_name_them_for_every_group(cluster, monkeypatch):
-    monkeypatch.setattr("ktui.adapters.topic_users.groups.find_consumers", None)
+    monkeypatch.setattr("ktui.adapters.topics.users.groups.find_consumers", None)
     topics = {"orders": [0]} | {f"other-{number}": [0] for number in range(10)}
     scan = GroupScan(BrokerAdmin(cluster.pool, timeout_s=SHORT_S).client, topics)
     await scan.run(cluster.brokers)

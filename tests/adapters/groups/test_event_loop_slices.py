@@ -7,9 +7,9 @@ import struct
 import pytest
 
 from ktui.adapters.common.steps import STEP_S, run_steps
-from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.history.generations import GroupMetadataRecord, build_generations
 from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.groups.why.inspection import GroupInspection
 from tests.adapters.groups.coordinators import TOPIC
 from tests.adapters.groups.large_group import COMMITTED, END, NAME, LargeGroup
 from tests.support.loop_slices import LoopSliceProfiler

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.groups.causes.facts import OffsetMove
-from ktui.adapters.groups.causes.finding import LagCause
-from ktui.adapters.groups.causes.inconclusive import is_inconclusive
-from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.why.facts import OffsetMove
+from ktui.adapters.groups.why.finding import LagCause
+from ktui.adapters.groups.why.inconclusive import is_inconclusive
+from ktui.adapters.groups.why.rules import diagnose_lag
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.cells.lag_cells import time_lag_cell
-from tests.adapters.groups.causes import fact_builders
-from tests.adapters.groups.causes.fact_builders import NOW
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
+from tests.adapters.groups.why import fact_builders
+from tests.adapters.groups.why.fact_builders import NOW
 
 
 @pytest.mark.slow

@@ -9,18 +9,18 @@ import pytest
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups import lag, store
-from ktui.adapters.groups.causes.facts import OffsetMove
-from ktui.adapters.groups.causes.finding import LagCause
-from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
 from ktui.adapters.groups.model import Committed, GroupDescription, Member
 from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.unread import FirstRecord
-from ktui.tui.views.causes.explanations import no_cause_message
-from tests.adapters.groups.causes import fact_builders
+from ktui.adapters.groups.why.facts import OffsetMove
+from ktui.adapters.groups.why.finding import LagCause
+from ktui.adapters.groups.why.rules import diagnose_lag
+from ktui.tui.views.groups.why.explanations import no_cause_message
 from tests.adapters.groups.store_steps import offsets_to_fetch, take_ends, take_records
 from tests.adapters.groups.watched_group import Clock
+from tests.adapters.groups.why import fact_builders
 
 NOTE = {("group-off-by-one", "note")}
 STUCK = {("group-stuck", "red")}

@@ -8,9 +8,9 @@ from random import Random
 import pytest
 
 from ktui.adapters.groups.activity.progress import Interruptions, Progress
-from ktui.adapters.groups.causes.facts import OffsetMove, PartitionFacts
-from ktui.adapters.groups.causes.history import GroupPartitionHistory
 from ktui.adapters.groups.stall_policy import ALERTS, DIAGNOSIS, diagnosis_timeout_s
+from ktui.adapters.groups.why.facts import OffsetMove, PartitionFacts
+from ktui.adapters.groups.why.history import GroupPartitionHistory
 from tests.support.seeds import chosen_seed
 
 

@@ -8,7 +8,6 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.alerts.lasting_lag import is_still_lagging
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.activity.presence import Presence
@@ -27,6 +26,7 @@ from ktui.adapters.groups.store import GroupStore
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.adapters.watch.alerts.lasting_lag import is_still_lagging
 from ktui.tui.problems.descriptions import problem_title
 from tests.adapters.groups.problem_builders import NOW, detail, found, part, view
 from tests.adapters.groups.store_steps import take_ends, take_records

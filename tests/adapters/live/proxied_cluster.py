@@ -12,12 +12,12 @@ import pytest
 
 from ktui.adapters.client.connections import resolve
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.tunnels.tunnel import TunnelError
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.tunnels.tunnel import TunnelError
-from ktui.tui.cli.cluster.doctor import _check_brokers
-from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.doctor.command import _check_brokers
+from ktui.tui.cli.status.command import _run_status
 from tests.adapters.live.failing_brokers import Cluster
 
 CONTROLLER_PORT = 9

@@ -10,12 +10,15 @@ from pathlib import Path
 import pytest
 from aiokafka import errors as kafka_errors
 
-from ktui.adapters.authentication.oauth import TokenError
-from ktui.adapters.authentication.security import Security, SecurityProtocol, TlsSettings
-from ktui.adapters.authentication.tls_restrictions import TlsRestrictions
+from ktui.adapters.client.authentication.oauth import TokenError
+from ktui.adapters.client.authentication.security import Security, SecurityProtocol, TlsSettings
+from ktui.adapters.client.authentication.tls_restrictions import TlsRestrictions
 from ktui.adapters.client.connections import reasons
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.reasons import UnexpectedBytesError
+from ktui.adapters.client.tunnels.command import CommandTunnel
+from ktui.adapters.client.tunnels.proxies import SocksProxy
+from ktui.adapters.client.tunnels.tunnel import TunnelError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdvertisedAddressError,
@@ -26,9 +29,6 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.live.advice import with_advice
-from ktui.adapters.tunnels.command import CommandTunnel
-from ktui.adapters.tunnels.proxies import SocksProxy
-from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.adapters.zookeeper.connection.attempts import ConnectAttempts
 
 CLIENT = Path(__file__).parents[2] / "support" / "certificates" / "client.pem"

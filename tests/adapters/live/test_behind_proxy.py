@@ -21,9 +21,9 @@ from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLo
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
-from ktui.tui.cli.cluster.doctor import _check_brokers
-from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.doctor.command import _check_brokers
 from ktui.tui.cli.records.tail_runner import tail_topic
+from ktui.tui.cli.status.command import _run_status
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from ktui.tui.problems.lines import impact_lines, next_step_line
 from ktui.tui.problems.outage import summarize_outage

@@ -8,10 +8,10 @@ from itertools import pairwise
 
 import pytest
 
-from ktui.adapters.alerts.causes import problem_observations
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.tunnels.tunnel import TunnelError
 from ktui.adapters.common.errors import ConnectError
-from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.watch.alerts.causes import problem_observations
 from tests.adapters.live.failing_brokers import Cluster
 from tests.support.outages.incident import contradictions, is_shown_up
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.client.authentication.security import TlsSettings
 from ktui.adapters.common.errors import ConnectError
 from ktui.adapters.live.detected_security import detect_security, has_chroot
 from tests.adapters.client.connections.stub import Stub, running

@@ -9,14 +9,14 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot, ConnectorTask
+from ktui.adapters.events.kinds import EventKind
 from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.kraft.decoding.reader import iter_log_batches
+from ktui.adapters.kraft.image import MetadataImage
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.live.state_publisher import StatePublisher
-from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
-from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.problems.model import ProblemKind
-from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.groups.problem_builders import detail, part
 from tests.support.clusters.log_storm import DEAD, RECORDS_PER_BATCH, LogStorm
 from tests.support.virtual_time import seconds_until

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.events import timeline
 from ktui.adapters.rates.store import MEMORY_BYTES
-from ktui.adapters.timeline import timeline
 from tests.support.clusters.faults import FaultyCluster
 from tests.support.retained_memory import retained_bytes
 

@@ -9,7 +9,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import (

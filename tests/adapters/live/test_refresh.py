@@ -13,11 +13,11 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from ktui import adapters
+from ktui.adapters.brokers.latency.poller import LatencyPoller
 from ktui.adapters.common.poll_loop import PollLoop
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.connectors.poller import ConnectorPoller
 from ktui.adapters.connectors.worker import ConnectWorker
-from ktui.adapters.latency.poller import LatencyPoller
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.mirror.poller import FlowPoller
 from ktui.adapters.transactions.poller import TransactionPoller

@@ -10,10 +10,10 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.brokers.latency.model import BrokerLatency, LatencySnapshot
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent, TopicsReplaced
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE
-from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
 from ktui.adapters.live import state_publisher
 from ktui.adapters.live.state_publisher import BATCH_S, ClusterState, StatePublisher, precompute_totals
 from ktui.adapters.problems.tracker import LATEST_CHANGES, ProblemsSnapshot

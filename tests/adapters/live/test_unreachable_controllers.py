@@ -6,10 +6,10 @@ import asyncio
 
 import pytest
 
+from ktui.adapters.brokers.safe_to_stop.observation import node_statuses
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_health
 from ktui.adapters.problems.model import SuggestedAction
-from ktui.adapters.safe_to_stop.observation import node_statuses
 from tests.adapters.live.proxied_cluster import Proxied
 from tests.support.network.distant_cluster import HOST, Values
 

@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.mirror import evidence
-from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topics.diff.unchecked import Unchecked
 from tests.tui.builders import kraft, topic
 
 

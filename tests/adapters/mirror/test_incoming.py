@@ -7,14 +7,14 @@ from functools import partial
 
 import pytest
 
-from ktui.adapters.alerts.causes import is_confirmed_recovered, problem_observations
-from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.mirror.incoming import MIRROR_FLOWS, FlowHeartbeat, IncomingFlows
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.adapters.records.decoding.mirror_records import decode_failure
+from ktui.adapters.watch.alerts.causes import is_confirmed_recovered, problem_observations
+from ktui.adapters.watch.alerts.tracker import AlertTracker
 from tests.tui.builders import NOW, small
 
 DAY_S = 86_400

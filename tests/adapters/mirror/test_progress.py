@@ -20,7 +20,7 @@ from ktui.adapters.mirror.refills import find_refilled
 from ktui.adapters.mirror.samples import Samples
 from ktui.adapters.mirror.topics import Backlog, FlowProgress
 from ktui.adapters.records.decoding.mirror_records import Checkpoint, FailedTask
-from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
+from ktui.adapters.topics.diff.compare import Difference, DifferenceKind
 from tests.support.mirror_records import sync_record
 
 KEY = ("t", 0)

@@ -3,8 +3,8 @@ from __future__ import annotations
 from types import SimpleNamespace
 
 from ktui.adapters.cluster.mirror_topics import MirrorLog, MirrorTopic
+from ktui.adapters.groups.standby import GroupActivity
 from ktui.adapters.mirror.checkpoints import _by_group
-from ktui.adapters.mirror.standby import GroupActivity
 
 
 def test_a_standby_stays_one_after_a_rewind_on_the_source():

@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from ktui.adapters.authentication import login_limiter
+from ktui.adapters.client.authentication import login_limiter
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link

@@ -23,8 +23,8 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.polling import configured_controllers
 from ktui.adapters.polling import controller as module
 from ktui.adapters.polling.controller import ControllerPoller
+from tests.adapters.events.scripted_cluster import ScriptedCluster
 from tests.adapters.polling.poll_states import EmittedEvents, UnconnectedLink, state
-from tests.adapters.timeline.scripted_cluster import ScriptedCluster
 from tests.support.broker_faults import replica
 from tests.support.patience import PATIENCE_S
 

@@ -11,10 +11,10 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.polling.internal_topics import InternalTopicsPoller
-from ktui.tui.cli.cluster.doctor import _run_doctor
-from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.doctor.command import _run_doctor
 from ktui.tui.cli.groups.listing import list_groups
 from ktui.tui.cli.groups.why import diagnose_group
+from ktui.tui.cli.status.command import _run_status
 from tests.adapters.polling.poll_states import state
 from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.patience import PATIENCE_S

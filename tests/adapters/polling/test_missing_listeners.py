@@ -8,6 +8,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.brokers.safe_to_stop.judge import assess_stop
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.events import BrokersChanged, QuorumObserved, TopicsReplaced, TopicState
 from ktui.adapters.cluster.misreported_brokers import count_possible_brokers
@@ -18,9 +19,8 @@ from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling import missing_listeners as module
-from ktui.adapters.safe_to_stop.judge import assess_stop
-from ktui.tui.cli.cluster import status_text
-from ktui.tui.cli.cluster.status_json import status_document
+from ktui.tui.cli.status import text as status_text
+from ktui.tui.cli.status.json import status_document
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.views.problems.details import offers_unclean_election

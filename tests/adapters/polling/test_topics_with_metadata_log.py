@@ -6,7 +6,7 @@ from typing import cast
 
 import pytest
 
-from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.metadata.request import RawMetadata

@@ -31,8 +31,8 @@ from ktui.adapters.problems.recovery import recovery_steps
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.adapters.zookeeper.connection.server_status import NO_QUORUM, ServerStatus
 from ktui.adapters.zookeeper.source import ZooKeeperSource
-from ktui.tui.cli.cluster.status_check import StatusReport
 from ktui.tui.cli.printing import print_read_failures
+from ktui.tui.cli.status.check import StatusReport
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
 from tests.adapters.polling.poll_states import state

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters import recordings
+from ktui.adapters.events.kinds import EventKind
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.recordings.payloads import payloads
 
 DEMO = Path(recordings.__file__).with_name("demo.ktui")

@@ -9,14 +9,14 @@ import pytest
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
-from ktui.adapters.metadata_log.image import MetadataImage
+from ktui.adapters.events.kinds import EventKind
+from ktui.adapters.kraft.decoding.reader import iter_log_batches
+from ktui.adapters.kraft.image import MetadataImage
 from ktui.adapters.recordings.documents import ChapterState, DataLossStep
 from ktui.adapters.recordings.metadata_tape import MetadataLogTape, find_files
 from ktui.adapters.recordings.player import Player
-from ktui.adapters.timeline.kinds import EventKind
-from tests.adapters.metadata_log.record_builders import broker, change, partition, topic
-from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of, leader_change
+from tests.adapters.kraft.record_builders import broker, change, partition, topic
+from tests.adapters.kraft.reference_log import Record, batch_bytes, batch_of, leader_change
 from tests.support.sweeps import sweep
 
 BEGAN = 1_700_000_000

@@ -14,11 +14,11 @@ from ktui.adapters.cluster.events import (
     Stamp,
 )
 from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.events.event_group import TimelineSnapshot
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.recordings.documents import ChapterState, SourceHealth
 from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.event_group import TimelineSnapshot
 from tests.adapters.cluster.clusters import broker, partition
 from tests.adapters.cluster.histories import BEGAN, snapshot_content
 from tests.adapters.recordings.sample_rates import comparable_rates

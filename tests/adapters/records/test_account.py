@@ -25,7 +25,7 @@ from ktui.adapters.records.tail_start import EARLIEST, Offset, Since
 from ktui.tui.cli.records.tail_counts import count_output
 from ktui.tui.cli.records.tail_json import summary_document
 from ktui.tui.cli.records.tail_text import tail_summary
-from ktui.tui.views.tail.lines import counts_line, empty_list_message
+from ktui.tui.views.records.tail.lines import counts_line, empty_list_message
 from ktui.widgets.text.cells import plain
 from tests.support.clusters.simulated.partition import NOW_MS, PRODUCER_ID, SimulatedPartition
 from tests.support.clusters.simulated.presets import TwoBrokerCluster

@@ -10,7 +10,6 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.alerts import causes
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.coordinator_partition import coordinator_partition
@@ -27,6 +26,7 @@ from ktui.adapters.transactions import poller
 from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
 from ktui.adapters.transactions.problems import LATE_AFTER_S, MAX_LISTED_PARTITIONS
+from ktui.adapters.watch.alerts import causes
 from tests.adapters.changes.scenarios import END, with_transactions
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.virtual_time import run_virtual

@@ -10,14 +10,14 @@ from functools import partial
 from math import inf
 from typing import Any, Self, cast
 
-from ktui.adapters.alerts.model import Alert
-from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.watch.alerts.model import Alert
+from ktui.adapters.watch.alerts.receivers import Receiver
 from ktui.adapters.watch.watcher import ClusterWatcher, WatchConfig
 from ktui.tui.cli.watch.output import alert_annotations
 from tests.support.patience import patient

@@ -12,15 +12,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.alerts.model import Alert
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.http.client import HttpClient
+from ktui.adapters.client.http.errors import HttpError
+from ktui.adapters.client.tunnels import login_gate
 from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep, FailureKind
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.http.client import HttpClient
-from ktui.adapters.http.errors import HttpError
-from ktui.adapters.tunnels import login_gate
 from ktui.adapters.watch import supervisor
+from ktui.adapters.watch.alerts.model import Alert
 from ktui.adapters.watch.auth_failures import (
     AuthFailureStore,
     ConnectAuthTracker,

@@ -12,9 +12,9 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S
-from ktui.adapters.groups.causes.inspection import PERIOD_S
-from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.why.inconclusive import MAX_INSPECTION_S
+from ktui.adapters.groups.why.inspection import PERIOD_S
+from ktui.adapters.groups.why.rules import diagnose_lag
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.problems.model import ProblemKind

@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.alerts.lasting_lag import is_still_lagging
 from ktui.adapters.groups.model import LagStatus, Stall
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.watch.alerts.lasting_lag import is_still_lagging
 from tests.adapters.watch.scripted_watcher import ScriptedWatcher, with_problems
 from tests.tui.group_builders import READER, detail, listed, part, view
 

@@ -9,16 +9,16 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups.causes.rules import diagnose_lag, possible_losses
+from ktui.adapters.groups.why.rules import diagnose_lag, possible_losses
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.watch.state_store import WatchStateStore
 from ktui.tui.cells.lag_cells import is_behind, status_cell, time_lag_cell
-from ktui.tui.cli.cluster.status_problems import problem_list_lines
+from ktui.tui.cli.status.problems import problem_list_lines
 from ktui.tui.problems.all_clear import no_problems_message
-from ktui.tui.views.causes.explanations import explain_finding
+from ktui.tui.views.groups.why.explanations import explain_finding
 from tests.support.pager.diagnosis import diagnose
 from tests.support.pager.real_cases import END_AT, FAULT_AT, REPAIR_AT
 from tests.support.pager.recording import RecordedCluster

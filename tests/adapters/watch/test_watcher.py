@@ -14,8 +14,6 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.alerts.model import Alert
-from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.model import (
@@ -29,6 +27,8 @@ from ktui.adapters.connectors.model import (
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.watch.alerts.model import Alert
+from ktui.adapters.watch.alerts.receivers import Receiver
 from ktui.adapters.watch.day import HealthState, read_health_history
 from ktui.adapters.watch.state_store import WatchStateStore
 from ktui.adapters.watch.watcher import ClusterWatcher

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.client.tunnels.parse import parse_via
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.tui.tty.terminal import tune_for_responsiveness
 from tests.benchmarks.peers.clusters import BenchCluster

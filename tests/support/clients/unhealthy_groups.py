@@ -16,7 +16,7 @@ import aiokafka
 from confluent_kafka import Consumer, ConsumerGroupState, KafkaException, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui.adapters.groups.causes.finding import LagCause
+from ktui.adapters.groups.why.finding import LagCause
 from tests.support.clients.dying_member import dying_member
 from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
 from tests.support.clients.readers import WELL, Kind, MemberBehaviour, Readers

@@ -16,13 +16,13 @@ from ktui.adapters.cluster.events import (
 from ktui.adapters.cluster.model import Controller, Quorum, QuorumReplica
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.events.timeline import Timeline
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.live.state_publisher import ClusterState, precompute_totals
 from ktui.adapters.rates.store import RateStore, Tick
 from ktui.adapters.rates.tracker import TopicRateTracker
-from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
+from tests.adapters.events.scripted_cluster import ScriptedCluster, topic, without
 from tests.support.clusters.tables import build_table
 
 BROKERS: Final = (1, 2, 3)

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Final
 
-from tests.adapters.metadata_log.reference_log import Record, batch_bytes, value_of
+from tests.adapters.kraft.reference_log import Record, batch_bytes, value_of
 
 BROKERS: Final = range(1001, 1031)
 DEAD: Final = BROKERS[0]

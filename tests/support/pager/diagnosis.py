@@ -13,14 +13,14 @@ import pytest
 
 from ktui.adapters.client.requests.offsets.wire import EARLIEST, LATEST
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, OpenTransaction, UnreadRecord
-from ktui.adapters.groups.causes.inspection import PERIOD_S, GroupInspection
-from ktui.adapters.groups.causes.inspector import RetentionLimits
-from ktui.adapters.groups.causes.offsets import LOOKBACK_S, PartitionBounds
-from ktui.adapters.groups.causes.rules import diagnose_lag
-from ktui.adapters.groups.causes.unread_records import NextRecordResult
 from ktui.adapters.groups.directory import Coverage, ListedGroups
 from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.why.facts import GroupFacts, OffsetMove, OpenTransaction, UnreadRecord
+from ktui.adapters.groups.why.inspection import PERIOD_S, GroupInspection
+from ktui.adapters.groups.why.inspector import RetentionLimits
+from ktui.adapters.groups.why.offsets import LOOKBACK_S, PartitionBounds
+from ktui.adapters.groups.why.rules import diagnose_lag
+from ktui.adapters.groups.why.unread_records import NextRecordResult
 from tests.adapters.groups.coordinators import pool_of
 from tests.support.pager.brokers import WorldCluster
 from tests.support.pager.real_cases import FAULT_AT
@@ -58,7 +58,7 @@ def _inspect[T](source: Source, name: str, at: float, use: Callable[[GroupInspec
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(time, "time", lambda: EPOCH + time.monotonic())
         for target, replacement in _requests(source, name).items():
-            patch.setattr(f"ktui.adapters.groups.causes.{target}", _as_coroutine(replacement))
+            patch.setattr(f"ktui.adapters.groups.why.{target}", _as_coroutine(replacement))
         patch.setattr("ktui.adapters.client.client.KafkaClient.link", lambda *_: None)
         return run_virtual(run(), patch)
 

@@ -17,13 +17,13 @@ from typing import Any, cast
 
 import pytest
 
-from ktui.adapters.alerts.model import Alert
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.poller import GroupPoller
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.watch.alerts.model import Alert
 from ktui.adapters.watch.watcher import ClusterWatcher, WatchConfig
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import pool_of

@@ -27,7 +27,7 @@ TESTS: Final = (
     "tests/adapters/common/test_topic_patterns.py",
     "tests/adapters/records/test_account.py",
     "tests/adapters/records/test_account_gaps.py",
-    "tests/adapters/safe_to_stop",
+    "tests/adapters/brokers/safe_to_stop",
     "tests/tui/cli/changes",
     "tests/tui/test_partition_health_agreement.py",
 )

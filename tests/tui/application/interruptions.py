@@ -26,7 +26,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.exports import table_file
 from ktui.tui.tty import terminal
-from ktui.tui.views.tail import export, export_matches
+from ktui.tui.views.records.tail import export, export_matches
 from tests.adapters.changes.examples import EXAMPLES
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.programs.terminal import Terminal

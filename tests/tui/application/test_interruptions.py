@@ -25,7 +25,7 @@ LONG_WORK = re.compile(
 )
 """The calls that reveal long work: it is tracked, shows its progress, or writes an export."""
 COVERED = {
-    "adapters/backups/file_writer.py": 1,
+    "adapters/topics/backups/file_writer.py": 1,
     "adapters/changes/backups.py": 1,
     "adapters/changes/batch.py": 1,
     "adapters/changes/executor.py": 1,
@@ -34,8 +34,8 @@ COVERED = {
     "tui/exports/new_files.py": 4,
     "tui/exports/table_file.py": 1,
     "tui/views/table_screen.py": 1,
-    "tui/views/tail/export.py": 1,
-    "tui/views/tail/export_matches.py": 1,
+    "tui/views/records/tail/export.py": 1,
+    "tui/views/records/tail/export_matches.py": 1,
     "tui/views/topics/backups.py": 3,
 }
 """The number of such calls in each file. Verifying a backup is among them, but leaves nothing behind."""

@@ -6,7 +6,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.latency.model import LatencySnapshot
+from ktui.adapters.brokers.latency.model import LatencySnapshot
 from tests.tui.builders import large
 from tests.tui.harness import console
 from tests.tui.rate_builders import busy

@@ -2,24 +2,23 @@
 
 from __future__ import annotations
 
-import sys
 from unittest.mock import Mock
 
 import pytest
 
+from ktui.tui.actions.screens import BY_NAME
 from tests.tui.builders import small
 from tests.tui.harness import console
 
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.parametrize(
-    ("command", "module"), [("upgrade", "upgrades.view"), ("dead-letters", "dlq.choice")]
-)
+@pytest.mark.parametrize(("command", "loader"), [("upgrade", "view"), ("dlq", "choice")])
 async def test_a_screen_that_cannot_be_imported_is_reported_and_the_console_keeps_running(
-    monkeypatch: pytest.MonkeyPatch, command: str, module: str
+    monkeypatch: pytest.MonkeyPatch, command: str, loader: str
 ) -> None:
-    monkeypatch.setitem(sys.modules, f"ktui.tui.views.{module}", None)
+    broken = BY_NAME[command]._replace(**{loader: Mock(side_effect=ModuleNotFoundError)})
+    monkeypatch.setitem(BY_NAME, command, broken)
     async with console(small()) as ui:
         before = ui.app.page_stack.here
         await ui.press("colon")

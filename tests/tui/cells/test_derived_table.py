@@ -7,7 +7,7 @@ import pytest
 from ktui.tui.exports.table_file import field_name
 from ktui.tui.lists.sort_argument import parse_sort_argument
 from ktui.tui.views.problems import by_topic, rows
-from ktui.tui.views.topic import group_rows
+from ktui.tui.views.topics.page import group_rows
 
 RELEASED = [
     (by_topic.COLUMNS, "topic:topic:topic class:state:state partitions:partitions:partitions isr:isr:isr "

@@ -20,9 +20,9 @@ from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
 from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
-from ktui.tui.views.topic.summary import summary_lines
 from ktui.tui.views.topics import rows as topics
 from ktui.tui.views.topics.columns import TABLE, TopicSortFacts
+from ktui.tui.views.topics.page.summary import summary_lines
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, partition, small, topic
 from tests.tui.rate_builders import busy, rates

@@ -22,14 +22,14 @@ from ktui.adapters.live.diagnostics import ConnectionCheck, diagnose_cluster
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
-from ktui.tui.cli.cluster.status_json import status_document
-from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.cli.exits import ExitCode, exit_code_for
+from ktui.tui.cli.status.json import status_document
+from ktui.tui.cli.status.text import status_lines
 from tests.support.clusters.foreign import BROKERS, CLUSTER_ID, MISSING, OPTIONAL, TOPIC, Foreign, refusing
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import Terminal, ktui
-from tests.tui.cli.cluster.exit_codes import status_exit_code
+from tests.tui.cli.status.exit_codes import status_exit_code
 
 UNSUPPORTED_VERSION: Final = 35
 CLUSTER_AUTHORIZATION_FAILED: Final = 31

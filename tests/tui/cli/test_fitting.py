@@ -15,7 +15,6 @@ from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.records.record import Record, TimestampType
 from ktui.tui.cli.changes.run_change import prompt_line
-from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.cli.examples import EXAMPLES
 from ktui.tui.cli.fitting.facts import fit_facts
 from ktui.tui.cli.fitting.layout import Column
@@ -23,6 +22,7 @@ from ktui.tui.cli.fitting.prose import printed_width, wrap
 from ktui.tui.cli.fitting.table import fitted_lines
 from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.groups.text import describe_lines
+from ktui.tui.cli.status.text import status_lines
 from tests.support.loaded_modules import REPORT, loaded_by
 from tests.support.production.catalogue import ORDERS, TOPICS
 from tests.support.programs.terminal import Terminal
@@ -218,7 +218,7 @@ def test_footnote_spells_out_eligible():
 
 @pytest.mark.parametrize("width", [80, None])
 def test_status_never_repeats_the_throttle_command_without_its_cluster(width, monkeypatch):
-    monkeypatch.setattr("ktui.tui.cli.cluster.status_text.output_width", lambda: width)
+    monkeypatch.setattr("ktui.tui.cli.status.text.output_width", lambda: width)
     fault = ReadFailure(what=THROTTLE, where="broker 1", reason=LEFTOVER_THROTTLE_MESSAGE, since=0.0)
     problems = [Mock(next=SuggestedAction.CLEAR_THROTTLE)]
     *_, line = status_lines(replace(small(), faults=(fault,)), limit=None, problems=problems)

@@ -18,6 +18,7 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.guarded_profiles import recognize, with_masks, with_safeguards
 from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.client.tunnels.parse import parse_via
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError, GuardError, NoResponseError
@@ -28,12 +29,11 @@ from ktui.adapters.connectors.model import Connector
 from ktui.adapters.live import diagnostics
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.tunnels.parse import parse_via
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.application import startup_preview
-from ktui.tui.cli.cluster.doctor import _check_brokers
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.console import run_console
+from ktui.tui.cli.doctor.command import _check_brokers
 from ktui.tui.cli.guarded_clusters import for_health_check, with_known_profiles
 from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.schemas.commands import schema

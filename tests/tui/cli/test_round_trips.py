@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client.authentication.client_properties import parse_security
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
@@ -25,11 +25,11 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
 from ktui.adapters.records.writing.lines import TextLineParser
 from ktui.tui.cli.changes.run_change import change_cluster
-from ktui.tui.cli.cluster.status import _run_status
 from ktui.tui.cli.groups.listing import list_groups
 from ktui.tui.cli.groups.reading import describe_groups
 from ktui.tui.cli.records.produce_runner import produce_lines
 from ktui.tui.cli.records.tail_runner import tail_topic
+from ktui.tui.cli.status.command import _run_status
 from ktui.tui.cli.topics.describing import describe_topics
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.support.network.distant_cluster import BROKERS, GROUP, HOST, RECORDS, TOPICS, DistantCluster
@@ -144,7 +144,7 @@ def test_topic_describe_takes_seven_round_trips_including_the_consumer_group_loo
 def test_topic_describe_takes_eight_round_trips_if_there_are_many_consumer_groups(
     cluster: DistantCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr("ktui.adapters.topic_users.groups._MAX_GROUPS_READ_WHOLE", 0)
+    monkeypatch.setattr("ktui.adapters.topics.users.groups._MAX_GROUPS_READ_WHOLE", 0)
     result = cluster.run(describe_topics(cluster.target, ["orders"], as_json=True), monkeypatch)
     (topic,) = json.loads(capfd.readouterr().out)["topics"]
     assert ([user["name"] for user in topic["users"]], result) == ([GROUP], (0, 8))

@@ -8,8 +8,8 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui.adapters.authentication import server_properties
 from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.authentication import server_properties
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError

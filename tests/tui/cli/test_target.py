@@ -9,8 +9,8 @@ import pytest
 from click.testing import CliRunner
 from platformdirs import user_config_path
 
-from ktui.adapters.authentication.security import SecurityProtocol
 from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.authentication.security import SecurityProtocol
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError

@@ -8,7 +8,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.parsing.fields import FieldTimeContext, parse_zoned_timestamp
+from ktui.adapters.common.parsing.fields import FieldTimeContext, parse_zoned_timestamp
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.tail_start import Since, parse_start
 from ktui.tui.cli.groups.changing import build_resets

@@ -12,11 +12,11 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.tunnels.login_gate import login_gate_for
 from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.tunnels.login_gate import login_gate_for
 from ktui.adapters.watch import day
 from ktui.adapters.watch.state_store import WatchStateStore
 from ktui.tui.clusters.known import KnownClusters

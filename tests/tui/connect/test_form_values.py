@@ -7,7 +7,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.authentication.security import PasswordLogin, SecurityProtocol
+from ktui.adapters.client.authentication.security import PasswordLogin, SecurityProtocol
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.live.detected_security import DetectedSecurity

@@ -13,18 +13,18 @@ from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.past import sources
-from ktui.adapters.past.model import EventHistory, PastSource
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.kinds import EventKind
+from ktui.adapters.events.past.model import EventHistory, PastSource
+from ktui.adapters.events.timeline import Timeline
+from ktui.adapters.live import past_events as sources
 from ktui.adapters.rates.change_rule import TrafficChange
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.kinds import EventKind
-from ktui.adapters.timeline.timeline import Timeline
-from ktui.tui.cli.cluster.event_lines import past_json_lines
+from ktui.tui.cli.events.lines import past_json_lines
 from ktui.tui.console.saved.history import join_past, join_runs
 from ktui.tui.console.saved.run import Run
 from ktui.tui.text.events import short_outcome, summarize_event_group
 from ktui.tui.text.past_events import describe_coverage, full_history_advice
-from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, without
+from tests.adapters.events.scripted_cluster import LOG, ScriptedCluster, without
 from tests.tui.builders import NOW, kraft, small
 from tests.tui.builders import topic as cluster_topic
 from tests.tui.harness import Console, console

@@ -14,10 +14,10 @@ from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.common.state_directory import (
     default_state_directory,
 )
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup
-from ktui.adapters.timeline.kinds import EventKind
-from ktui.adapters.timeline.milestones import with_milestones
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.event_group import EventGroup
+from ktui.adapters.events.kinds import EventKind
+from ktui.adapters.events.milestones import with_milestones
 from ktui.tui.console.saved import store
 from ktui.tui.console.saved.fingerprint import Fingerprint
 from ktui.tui.console.saved.history import MAX_AGE_S, Gap, join_runs, with_history
@@ -25,7 +25,7 @@ from ktui.tui.console.saved.memory import ConsoleMemory
 from ktui.tui.console.saved.run import MAX_GROUPS, Run, SortChoice
 from ktui.tui.console.saved.run_file import decode_run, encode_run
 from ktui.tui.console.saved.store import RunStore
-from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
+from tests.adapters.events.scripted_cluster import ScriptedCluster, topic, without
 from tests.support import broker_faults
 from tests.tui import builders
 from tests.tui.builders import NOW, small

@@ -12,8 +12,8 @@ from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.parsing.fields import FieldTimeContext, OneOf
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.parsing.fields import FieldTimeContext, OneOf
 from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from ktui.tui.dialogs.change_form import ChangeForm, form_fields, parse_form
 

@@ -17,9 +17,9 @@ from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.common.parsing.fields import Field, FieldTimeContext
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.configuration import ConnectorConfig
-from ktui.adapters.parsing.fields import Field, FieldTimeContext
 from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.resend.loader import create_resend_draft
 from ktui.tui.actions.commands import BY_NAME
@@ -30,9 +30,9 @@ from ktui.tui.dialogs.change_form import ChangeForm, form_fields
 from ktui.tui.dialogs.form_flow import run_form_flow
 from ktui.tui.dialogs.records.produce_form import ProduceForm
 from ktui.tui.views.connectors.forms import CreateConnectorForm, EditConnectorForm
-from ktui.tui.views.resend.form import ResendForm
-from ktui.tui.views.tail.read_options import create_decoder
-from ktui.tui.views.tail.trace_form import TraceForm
+from ktui.tui.views.records.resend.form import ResendForm
+from ktui.tui.views.records.tail.read_options import create_decoder
+from ktui.tui.views.records.tail.trace_form import TraceForm
 from ktui.tui.views.topics.create_topic import CreateTopicForm
 from ktui.tui.views.topics.edit_config import EditConfigForm
 from ktui.widgets.forms.form import FormScreen

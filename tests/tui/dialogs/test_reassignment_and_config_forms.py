@@ -12,7 +12,7 @@ from ktui.adapters.changes.operations.reassign import ReassignOperation
 from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.common.parsing.fields import FieldTimeContext
 from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.dialogs.change_form import ChangeForm, parse_form
 from ktui.tui.views.topics import changes

@@ -4,7 +4,7 @@ import json
 
 from ktui.tui.exports.event_json import entry_line
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, topic
+from tests.adapters.events.scripted_cluster import LOG, POLL, ScriptedCluster, topic
 
 
 def dead_broker(scripted: ScriptedCluster) -> list[dict[str, object]]:

@@ -17,7 +17,7 @@ from ktui.tui.lists.search_messages import (
     describe_topic_matches,
     format_time_delta,
 )
-from ktui.tui.views.tail.search_lines import search_status_lines
+from ktui.tui.views.records.tail.search_lines import search_status_lines
 from tests.tui.lists.sample_topics import LONG, SPEC, search, topic
 from tests.tui.scripted_tail import AT_MS
 

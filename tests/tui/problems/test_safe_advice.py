@@ -23,8 +23,8 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.live.feasible_steps import with_feasible_step
 from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout
-from ktui.adapters.placement.replicas import plan_replication_factor
+from ktui.adapters.partitions.model import BrokerLayout, ClusterLayout, PartitionLayout
+from ktui.adapters.partitions.replicas import plan_replication_factor
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,

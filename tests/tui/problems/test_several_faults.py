@@ -33,8 +33,8 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
-from ktui.tui.cli.cluster.status_all import _broker_counts
-from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.cli.status.all_clusters import _broker_counts
+from ktui.tui.cli.status.text import status_lines
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.lines import next_step_line
 from ktui.tui.problems.outage import summarize_outage
@@ -46,10 +46,10 @@ from ktui.tui.views.problems.details import offers_unclean_election
 from ktui.tui.views.quorum import rows as quorum_rows
 from ktui.tui.views.topics.rows import TopicRowContext, topic_row
 from ktui.widgets.text.cells import Cell, as_line
-from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, up
+from tests.adapters.events.scripted_cluster import START, ScriptedCluster, topic, up
 from tests.tui import builders
 from tests.tui.builders import partition
-from tests.tui.cli.cluster.exit_codes import status_exit_code
+from tests.tui.cli.status.exit_codes import status_exit_code
 
 TIMES = TimeFormatter()
 TOPICS = (

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui.adapters.authentication.security import PasswordLogin, Security
+from ktui.adapters.client.authentication.security import PasswordLogin, Security
 
 PROFILE = """
 inline_secrets = true

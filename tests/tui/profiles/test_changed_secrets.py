@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.credential_reloader import CredentialReloader
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.authentication.credential_reloader import CredentialReloader
+from ktui.adapters.client.authentication.security import Security
 from ktui.tui.profiles.config import read_config
 from tests.tui.profiles.secret_profiles import PROFILE, password_of
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.security import Mechanism, PasswordLogin, SecurityProtocol
 from ktui.adapters.changes.guard import ChangeGuard
+from ktui.adapters.client.authentication.security import Mechanism, PasswordLogin, SecurityProtocol
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.tunnels.tunnel import TunnelError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, PromptRequiredError
-from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.connection import unattended_connection_config
 from ktui.tui.profiles.profile import Profile

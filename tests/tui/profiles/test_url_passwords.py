@@ -9,7 +9,7 @@ from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.connection import profile_connection_config
-from tests.adapters.http.http_stub import serving
+from tests.adapters.client.http.http_stub import serving
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.placement.model import BrokerUsage, Concentration, TopicShare
+from ktui.adapters.partitions.model import BrokerUsage, Concentration, TopicShare
 from ktui.tui.text.disk_chart import concentration_lines, disk_chart
 from ktui.widgets.text.ascii_symbols import TABLE
 from ktui.widgets.text.cells import plain

@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.events import ConfigsChanged, MovingChanged, SourceName, Stamp
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup
-from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.event_group import EventGroup
+from ktui.adapters.events.kinds import EventKind
 from ktui.tui.text.events import (
     describe_consequences,
     describe_entry,
@@ -20,7 +20,7 @@ from ktui.tui.text.events import (
 )
 from ktui.widgets.text.cells import Tone
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, topic, without
+from tests.adapters.events.scripted_cluster import LOG, POLL, ScriptedCluster, topic, without
 
 
 def dead_broker() -> ScriptedCluster:

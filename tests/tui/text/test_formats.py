@@ -5,7 +5,7 @@ from datetime import timedelta, timezone
 import pytest
 
 from ktui.adapters.common.formats import counted
-from ktui.tui.cli.cluster.status_json import iso_timestamp
+from ktui.tui.cli.status.json import iso_timestamp
 from ktui.tui.text import formats
 from ktui.tui.text.times import TimeFormatter
 from tests.tui.builders import NOW

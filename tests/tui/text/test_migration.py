@@ -3,8 +3,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Migration, Mode
-from ktui.tui.cli.cluster.status_json import status_document
-from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.cli.status.json import status_document
+from ktui.tui.cli.status.text import status_lines
 from ktui.tui.text.migration import describe_broker_modes, dual_write_status, migration_lines
 from ktui.widgets.text.cells import Tone, plain
 from tests.tui.builders import NOW, broker, small

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import FailureKind
-from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.cli.status.text import status_lines
 from ktui.tui.views.overview.broker_panel import broker_panel
 from ktui.tui.views.overview.facts import OverviewFacts
 from ktui.tui.views.overview.view import OverviewView

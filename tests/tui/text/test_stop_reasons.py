@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
+from ktui.adapters.brokers.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
 from ktui.tui.text.stop_reasons import describe_stop_reason
 
 ONE = (("orders", (3,)),)

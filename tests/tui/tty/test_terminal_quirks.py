@@ -56,5 +56,5 @@ def test_error_message_advises_a_restart_if_ktui_was_upgraded_while_running(
     monkeypatch.setattr(installation, "_IDENTITY_AT_START", installation._identity())
     if is_upgraded:
         os.utime(module, (1, 1))
-    message = log_unexpected_error(ModuleNotFoundError("ktui.tui.views.tail"), "a screen")
+    message = log_unexpected_error(ModuleNotFoundError("ktui.tui.views.records.tail"), "a screen")
     assert (message == installation.REPLACED_MESSAGE) is is_upgraded

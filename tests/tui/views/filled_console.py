@@ -12,6 +12,7 @@ from typing import Any, Final
 import pytest
 
 from ktui.adapters.acls.model import Quota, ScramUser
+from ktui.adapters.brokers.latency.model import LatencySnapshot
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
@@ -23,7 +24,6 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.connectors import clusters
 from ktui.adapters.groups.history.lag import GroupHistory
 from ktui.adapters.groups.history.model import Generation
-from ktui.adapters.latency.model import LatencySnapshot
 from ktui.adapters.polling import last_writes, topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
@@ -32,20 +32,20 @@ from ktui.adapters.transactions.model import PartitionTransaction, TransactionsS
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
 from ktui.tui.views.acls import view as acls_view
 from ktui.tui.views.brokers import settings_view
-from ktui.tui.views.causes import view as causes_view
-from ktui.tui.views.group_history import view as history_view
-from ktui.tui.views.log_levels import view as log_levels_view
+from ktui.tui.views.brokers.log_levels import view as log_levels_view
+from ktui.tui.views.brokers.safe_to_stop import poller
+from ktui.tui.views.groups.history import view as history_view
+from ktui.tui.views.groups.why import view as causes_view
 from ktui.tui.views.mirror.monitor import MirrorMonitor, PeerReport
+from ktui.tui.views.partitions.reassignments import view as reassignments_view
 from ktui.tui.views.quotas import view as quotas_view
-from ktui.tui.views.reassignments import view as reassignments_view
-from ktui.tui.views.review import view as review_view
-from ktui.tui.views.safe_to_stop import poller
-from ktui.tui.views.topic.tabs import access
+from ktui.tui.views.topics.page.tabs import access
+from ktui.tui.views.topics.review import view as review_view
 from ktui.tui.views.upgrades import view as upgrade_view
 from ktui.tui.views.users import view as users_view
+from tests.adapters.brokers.latency.measurements import STALLING, activity, diagnosed
 from tests.adapters.changes.scenarios import DLQ, with_dead_letters
-from tests.adapters.groups.causes import fact_builders
-from tests.adapters.latency.measurements import STALLING, activity, diagnosed
+from tests.adapters.groups.why import fact_builders
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.clients.dead_letters import spring_headers
 from tests.support.clusters.simulated.cluster import SimulatedCluster
@@ -59,13 +59,13 @@ from tests.tui.mirror_report import MIRROR_REPORT
 from tests.tui.rate_builders import rates
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.scripted_tail import record
-from tests.tui.views.review_stubs import REVIEW, Reviewer
-from tests.tui.views.safe_to_stop_stubs import Brokers, quorum_of
-from tests.tui.views.sample_acls import RULES
-from tests.tui.views.sample_group_history import history
-from tests.tui.views.topic.sample_key_stats import STATS
-from tests.tui.views.topic.sample_producers import WRITER
-from tests.tui.views.upgrade_stubs import Check
+from tests.tui.views.acls.sample_acls import RULES
+from tests.tui.views.brokers.safe_to_stop.stubs import Brokers, quorum_of
+from tests.tui.views.groups.history.sample_history import history
+from tests.tui.views.topics.page.sample_key_stats import STATS
+from tests.tui.views.topics.page.sample_producers import WRITER
+from tests.tui.views.topics.review.stubs import REVIEW, Reviewer
+from tests.tui.views.upgrades.stubs import Check
 
 _NAMES: Final = frozenset(
     {"orders", "payments", "invoices", "audit.log", "events"}

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from ktui.adapters.records.record import Record
-from ktui.tui.views.tail.view import TailView
+from ktui.tui.views.records.tail.view import TailView
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool

@@ -13,9 +13,9 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.application.command_line import parse
 from ktui.tui.views.pages import load_view_class
+from ktui.tui.views.records.tail.queries import counting_by
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.tui.views.table_screen import TableScreen
-from ktui.tui.views.tail.queries import counting_by
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.grid import Grid
 from ktui.widgets.tables.table_lines import GUTTER

@@ -16,9 +16,9 @@ from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.subject import Kind
 from ktui.tui.views.object_keys import EXCEPTIONS
 from ktui.tui.views.pages import load_view_class
+from ktui.tui.views.records.tail.queries import counting_by
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.tui.views.table_screen import TableScreen
-from ktui.tui.views.tail.queries import counting_by
 from ktui.widgets.text.cells import plain
 from tests.support.naming import LONG_NAMINGS
 from tests.tui.harness import SMALL

@@ -24,9 +24,9 @@ from ktui.tui.application.command_line import parse
 from ktui.tui.cells.values import cell_value
 from ktui.tui.exports.table_file import field_name
 from ktui.tui.views.pages import load_view_class
+from ktui.tui.views.records.tail.queries import counting_by
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.tui.views.table_screen import TableScreen
-from ktui.tui.views.tail.queries import counting_by
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.rows import Row

@@ -30,7 +30,7 @@ from tests.tui.group_builders import listed, view
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.views import administration
-from tests.tui.views.sample_acls import RULES
+from tests.tui.views.acls.sample_acls import RULES
 
 pytestmark = pytest.mark.slow
 

@@ -66,8 +66,8 @@ async def test_leaving_a_tab_cancels_its_read_and_returning_restarts_it(monkeypa
 
         return read
 
-    monkeypatch.setattr("ktui.tui.views.causes.view.CausesView._inspect_group", endless("causes"))
-    monkeypatch.setattr("ktui.tui.views.group_history.view.read_history", endless("history"))
+    monkeypatch.setattr("ktui.tui.views.groups.why.view.CausesView._inspect_group", endless("causes"))
+    monkeypatch.setattr("ktui.tui.views.groups.history.view.read_history", endless("history"))
     async with console(small()) as ui:
         ui.feed.cluster = SimpleNamespace(pool=None)
         await ui.app.dispatch.go(Location("group", "billing"))

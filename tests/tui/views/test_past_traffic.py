@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import pytest
 
-from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
+from ktui.adapters.brokers.latency.model import BrokerLatency, LatencySnapshot
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.past_rate import PastRate
 from ktui.tui.actions.page_stack import Location, ScreenName

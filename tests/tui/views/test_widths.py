@@ -14,8 +14,8 @@ from ktui.tui.views.groups import rows as groups
 from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.problems import rows as problems
 from ktui.tui.views.quorum import rows as quorum
-from ktui.tui.views.topic import partition_rows as topic_partitions
 from ktui.tui.views.topics import rows as topics
+from ktui.tui.views.topics.page import partition_rows as topic_partitions
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.table_lines import GUTTER
 from ktui.widgets.text.cells import ColumnSpec

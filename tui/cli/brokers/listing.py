@@ -14,11 +14,11 @@ from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.adapters.problems.model import Problem
-from ktui.tui.cli.cluster.status_json import Json, fault_documents, status_document
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
+from ktui.tui.cli.status.json import Json, fault_documents, status_document
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.topics.snapshot import frozen_notes, print_caveats
 from ktui.tui.text.formats import UNKNOWN, number, percent, size, size_with_unit

@@ -9,6 +9,11 @@ import time
 from collections.abc import Collection, Sequence
 from typing import Final
 
+from ktui.adapters.brokers.safe_to_stop.judge import node_ids, with_blocks
+from ktui.adapters.brokers.safe_to_stop.model import MissingEvidence, StopAnswer, StopAssessment
+from ktui.adapters.brokers.safe_to_stop.preconditions import unverified_blocks
+from ktui.adapters.brokers.safe_to_stop.probes import StopProbes
+from ktui.adapters.brokers.safe_to_stop.stop_check import StopCheck
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import (
@@ -23,11 +28,6 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.formats import ids
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
-from ktui.adapters.safe_to_stop.judge import node_ids, with_blocks
-from ktui.adapters.safe_to_stop.model import MissingEvidence, StopAnswer, StopAssessment
-from ktui.adapters.safe_to_stop.preconditions import unverified_blocks
-from ktui.adapters.safe_to_stop.probes import StopProbes
-from ktui.adapters.safe_to_stop.stop_check import StopCheck
 from ktui.tui.cli.brokers.safe_to_stop_text import verdict_lines, verdicts_document, waiting_reason
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_read_failures, print_text

@@ -8,9 +8,9 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any, Final
 
+from ktui.adapters.brokers.safe_to_stop.judge import combine_verdicts
+from ktui.adapters.brokers.safe_to_stop.model import NodeRole, StopAssessment, StopVerdict, UnsafeReason
 from ktui.adapters.common.formats import and_more
-from ktui.adapters.safe_to_stop.judge import combine_verdicts
-from ktui.adapters.safe_to_stop.model import NodeRole, StopAssessment, StopVerdict, UnsafeReason
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.stop_outages import outage_label, topics_to_accept
 from ktui.tui.text.stop_reasons import describe_stop_reason, format_nodes, unverified_list

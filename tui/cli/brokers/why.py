@@ -6,10 +6,10 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
+from ktui.adapters.brokers.latency.model import Activity, BrokerLatency
+from ktui.adapters.brokers.latency.oneshot import measure_latency
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.latency.model import Activity, BrokerLatency
-from ktui.adapters.latency.oneshot import measure_latency
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.exits import ExitCode, print_note
 from ktui.tui.cli.printing import print_json, print_text

@@ -21,8 +21,8 @@ from ktui.tui.cli.repeated_options import StrictCommand
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
     from ktui.adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.common.parsing.fields import AnyField, Field
     from ktui.adapters.common.secret import Secret
-    from ktui.adapters.parsing.fields import AnyField, Field
 
 CONFIRMED: Final = "confirmed"
 _PREFERRED_FLAGS: Final = {("moves", "--move"): "--assignment", ("keys", "--limit"): "--quota"}
@@ -145,7 +145,7 @@ class ChangeCommand(StrictCommand):
 
 def _cli_fields(operation: Operation[Any]) -> Iterator[Field]:
     """Yield the operation's fields that appear on the command line, expanding each group of alternatives."""
-    from ktui.adapters.parsing.fields import OneOf
+    from ktui.adapters.common.parsing.fields import OneOf
 
     for field in operation.fields:
         if isinstance(field, OneOf):
@@ -213,7 +213,7 @@ def parse_field_values(operation: Operation[Any], given: Mapping[str, Any]) -> d
     """Parse the options into the operation's field values, as a form parses its input. Raises UsageError if any
     is invalid.
     """
-    from ktui.adapters.parsing.fields import FieldError, FieldTimeContext, OneOf, parse_field_value
+    from ktui.adapters.common.parsing.fields import FieldError, FieldTimeContext, OneOf, parse_field_value
 
     now = FieldTimeContext(lambda: round(time.time() * 1000))
     values: dict[str, Any] = {}
@@ -246,7 +246,7 @@ def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) ->
 
     Otherwise an empty shell variable would be ignored, and the command could change more than was intended.
     """
-    from ktui.adapters.parsing.fields import FieldError
+    from ktui.adapters.common.parsing.fields import FieldError
 
     for field in _cli_fields(operation):
         value = given.get(field.name)
@@ -263,7 +263,7 @@ def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) ->
 
 def _display_name(field: AnyField) -> str:
     """Return the name that error messages use for a field: its flag, metavar or label."""
-    from ktui.adapters.parsing.fields import OneOf
+    from ktui.adapters.common.parsing.fields import OneOf
 
     if isinstance(field, OneOf):
         return field.label

@@ -8,8 +8,8 @@ from typing import Final
 
 import click
 
-from ktui.adapters.parsing.durations import parse_duration_ms
-from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.common.parsing.durations import parse_duration_ms
+from ktui.adapters.common.parsing.sizes import parse_size_bytes
 from ktui.tui.cli.help_pages import CliCommand
 
 _BOOLEANS: Final = ("true", "false", "yes", "no")

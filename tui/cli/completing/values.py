@@ -5,8 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable
 from functools import partial
-from pkgutil import resolve_name
-from typing import Any, Final
+from typing import Final
 
 import click
 from click.core import ParameterSource
@@ -15,28 +14,30 @@ from click.shell_completion import CompletionItem
 from ktui.tui.cli.completing.names import complete_names
 from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.screens import SCREENS
+lazy from ktui.adapters.changes.quotas.quota_fields import LIMITS
+lazy from ktui.adapters.changes.users.credentials import MECHANISMS
+lazy from ktui.adapters.client.protocol.acl_operation import AclOperation
+lazy from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
+lazy from ktui.adapters.sandbox.releases import VERSIONS
+lazy from ktui.adapters.upgrades.levels import LEVELS
 
 _Completer = Callable[[click.Context, str], list[CompletionItem]]
 
 
-def _adapters(name: str) -> Any:
-    return resolve_name(f"ktui.adapters.{name}")
-
-
 def _releases() -> Iterable[object]:
-    return _adapters("upgrades.levels:LEVELS")  # type: ignore[no-any-return]
+    return LEVELS
 
 
 _FIXED: Final[dict[str, Callable[[], Iterable[object]]]] = {
-    "--operation": lambda: [*_adapters("client.protocol.acl_operation:AclOperation"), "All"],
-    "--partitioner": lambda: _adapters("records.partitioning.partitioners:PARTITIONERS"),
-    "--mechanism": lambda: _adapters("changes.users.credentials:MECHANISMS"),
-    "--quota": lambda: [each.option_name for each in _adapters("changes.quotas.quota_fields:LIMITS")],
-    "--kafka-version": lambda: _adapters("sandbox.releases:VERSIONS"),
+    "--operation": lambda: [*AclOperation, "All"],
+    "--partitioner": lambda: PARTITIONERS,
+    "--mechanism": lambda: MECHANISMS,
+    "--quota": lambda: [each.option_name for each in LIMITS],
+    "--kafka-version": lambda: VERSIONS,
     "--release-version": _releases,
     "upgrade check --to": _releases,
     "tail --from": lambda: ("earliest", "latest"),
-    "sandbox upgrade version": lambda: _adapters("sandbox.releases:VERSIONS"),
+    "sandbox upgrade version": lambda: VERSIONS,
 }
 """The values that a parameter's own parser checks, by flag or by command and flag. They are imported on demand."""
 _NOT_EXISTING: Final = frozenset({"--confirm", "topic create names", "topic restore --as"})

@@ -14,7 +14,7 @@ from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import ALL_TOPICS, BROKERS
-from ktui.adapters.topic_diff.config_spread import differing_broker_configs
+from ktui.adapters.topics.diff.config_spread import differing_broker_configs
 from ktui.tui.cli.configs.reading import config_document, unknown_config_error
 from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.reports.printer import print_report

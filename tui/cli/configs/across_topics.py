@@ -13,7 +13,7 @@ from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.polling.scope import ALL_TOPICS
-from ktui.adapters.topic_diff.config_spread import TopicsWithValue, group_topics
+from ktui.adapters.topics.diff.config_spread import TopicsWithValue, group_topics
 from ktui.tui.cli.configs.reading import config_document, unknown_config_error, value_text
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Json, Report, csv_only

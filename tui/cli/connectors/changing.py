@@ -16,11 +16,11 @@ from ktui.adapters.connectors.clusters import choose_worker_for_create, create_w
 from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
 from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
 from ktui.tui.cli.changes.change_service import change_service
-from ktui.tui.cli.cluster.status_json import fault_documents
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.connectors.reading import connector_summary
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.printing import print_json
+from ktui.tui.cli.status.json import fault_documents
 
 
 def handle_connector_change(

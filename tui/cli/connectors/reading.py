@@ -20,12 +20,12 @@ from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.polling.scope import ALL_TOPICS
 from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
-from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.options import has_address
 from ktui.tui.cli.printing import print_json, print_lines, print_text
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
+from ktui.tui.cli.status.json import fault_documents, iso_timestamp
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import lines as connector_lines

@@ -10,10 +10,10 @@ from ktui.adapters.client.connections.guarded_profiles import with_masks
 from ktui.adapters.dlq.causes import CauseCount, CauseCounter
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
-from ktui.tui.cli.cluster.status_json import iso_timestamp
 from ktui.tui.cli.guarded_clusters import with_known_profiles
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
+from ktui.tui.cli.status.json import iso_timestamp
 from ktui.tui.text.dlq import cause_text
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe

@@ -11,12 +11,12 @@ from typing import Any, Final
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.parsing.timestamps import iso_utc, parse_timestamp_ms
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.history.events import GroupEvent, group_events, members_at
 from ktui.adapters.groups.history.lag import GroupHistory, read_history
 from ktui.adapters.groups.model import Member
 from ktui.adapters.live.oneshot import open_cluster, require_topics
-from ktui.adapters.parsing.timestamps import iso_utc, parse_timestamp_ms
 from ktui.adapters.polling.scope import ALL_TOPICS
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting.width import output_width
@@ -26,8 +26,8 @@ from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.tty.charset import Charset, detect_charset
-from ktui.tui.views.group_history import rows
-from ktui.tui.views.group_history.lag_chart import LagChartSize
+from ktui.tui.views.groups.history import rows
+from ktui.tui.views.groups.history.lag_chart import LagChartSize
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Line
 

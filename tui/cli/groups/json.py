@@ -7,7 +7,7 @@ from typing import Any
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, Member
-from ktui.tui.cli.cluster.status_json import fault_documents
+from ktui.tui.cli.status.json import fault_documents
 
 Json = dict[str, Any]
 

@@ -15,7 +15,6 @@ from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.groups.prefetch import GroupPrefetch
 from ktui.adapters.live.oneshot import Need, require_topics
 from ktui.adapters.polling.scope import ALL_TOPICS, COORDINATORS
-from ktui.tui.cli.cluster.status_json import fault_documents
 from ktui.tui.cli.exits import print_error
 from ktui.tui.cli.groups.json import list_row_document
 from ktui.tui.cli.groups.list_text import list_columns
@@ -24,6 +23,7 @@ from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.saved_names import save_names
 from ktui.tui.cli.selection import report_unmatched, unmatched_errors
+from ktui.tui.cli.status.json import fault_documents
 from ktui.tui.text.internal_topics import no_groups_reason
 
 

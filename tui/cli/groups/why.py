@@ -10,13 +10,13 @@ from typing import Any
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.guarded_profiles import with_masks
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.groups.causes.facts import GroupFacts
-from ktui.adapters.groups.causes.finding import Finding, OpenTransactionEvidence
-from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S
-from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.common.parsing.timestamps import iso_utc
+from ktui.adapters.groups.why.facts import GroupFacts
+from ktui.adapters.groups.why.finding import Finding, OpenTransactionEvidence
+from ktui.adapters.groups.why.inconclusive import MAX_INSPECTION_S
+from ktui.adapters.groups.why.rules import diagnose_lag
 from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.mirror.inspection import StandbyAwareInspection
-from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.records.encoding.encoder import bytes_to_json
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting.prose import wrap
@@ -27,7 +27,7 @@ from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.text.formats import age
 from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.causes.explanations import (
+from ktui.tui.views.groups.why.explanations import (
     TITLES,
     caveats_of,
     explain_finding,

@@ -13,7 +13,7 @@ from ktui.adapters.common.errors import AdapterError, WrongClusterError
 from ktui.adapters.live.sides import open_side
 from ktui.adapters.mirror.check import MirrorCheck
 from ktui.adapters.mirror.model import Flow, MirroredTopic, MirrorReport, Readiness, StandbyGroup
-from ktui.adapters.topic_diff.side import Side
+from ktui.adapters.topics.diff.side import Side
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.guarded_clusters import for_health_check

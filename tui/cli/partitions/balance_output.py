@@ -15,7 +15,7 @@ from ktui.adapters.changes.reassignments.balance_operation import copied_bytes, 
 from ktui.adapters.changes.reassignments.reassignment_file import format_reassignment_file
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.placement.model import BrokerUsage, Concentration, Move, TopicShare
+from ktui.adapters.partitions.model import BrokerUsage, Concentration, Move, TopicShare
 from ktui.tui.cli.changes.drawing import print_disk_chart, print_drawing
 from ktui.tui.cli.printing import print_lines, print_text
 from ktui.tui.text.moves import move_lines

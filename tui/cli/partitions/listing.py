@@ -17,7 +17,13 @@ from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
-from ktui.tui.cli.cluster.partition_table import (
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report, csv_only
+from ktui.tui.cli.reports.report import Column as ReportColumn
+from ktui.tui.cli.saved_names import save_topics
+from ktui.tui.cli.selection import report_unmatched, select_topics
+from ktui.tui.cli.status.json import Json
+from ktui.tui.cli.status.partition_table import (
     ISR,
     LEADER,
     MIN_ISR,
@@ -28,12 +34,6 @@ from ktui.tui.cli.cluster.partition_table import (
     PartitionRow,
     format_broker_ids,
 )
-from ktui.tui.cli.cluster.status_json import Json
-from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Report, csv_only
-from ktui.tui.cli.reports.report import Column as ReportColumn
-from ktui.tui.cli.saved_names import save_topics
-from ktui.tui.cli.selection import report_unmatched, select_topics
 from ktui.tui.cli.topics.json import list_envelope
 from ktui.tui.cli.topics.snapshot import frozen_notes, state_gaps
 from ktui.tui.text.formats import size

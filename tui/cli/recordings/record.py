@@ -13,9 +13,9 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.formats import counted, format_limit, format_size
+from ktui.adapters.common.parsing.duration_text import format_exact_duration
+from ktui.adapters.common.parsing.sizes import parse_size_bytes
 from ktui.adapters.common.suggestions import unbroken
-from ktui.adapters.parsing.duration_text import format_exact_duration
-from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import ExitCode, run_command, write_error
 from ktui.tui.cli.help_pages import CliCommand

@@ -142,9 +142,9 @@ def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
     """Print the cluster status at `--from` or at the end of the recording, and return the exit code."""
     from ktui.adapters.live.problem_detector import ProblemDetector
     from ktui.adapters.recordings.derived.codec import UNREADABLE
-    from ktui.tui.cli.cluster.status_check import health_exit_code
-    from ktui.tui.cli.cluster.status_problems import problem_list_lines
-    from ktui.tui.cli.cluster.status_text import status_lines
+    from ktui.tui.cli.status.check import health_exit_code
+    from ktui.tui.cli.status.problems import problem_list_lines
+    from ktui.tui.cli.status.text import status_lines
     from ktui.tui.text.formats import age
     from ktui.tui.text.times import TimeFormatter
 

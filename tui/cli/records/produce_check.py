@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from ktui.adapters.changes.change import Confirmation
 from ktui.adapters.changes.harms import Harm, HarmKind
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.parsing.json_fields import try_parse_json
+from ktui.adapters.common.parsing.json_fields import try_parse_json
 from ktui.adapters.records.writing.lines import LineParser, TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, line_prefix
 from ktui.adapters.schemas.plain_records import (

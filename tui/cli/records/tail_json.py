@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from ktui.adapters.common.offset_account import OffsetAccount
-from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.common.parsing.timestamps import iso_utc
 from ktui.adapters.records.account import Gap
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_start import Since

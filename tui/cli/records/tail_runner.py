@@ -25,9 +25,9 @@ from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.data_formats import TEXT_FORMATS, DataFormat, RecordFormats
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.duration_text import format_exact_duration
+from ktui.adapters.common.parsing.timestamps import format_timestamp_ms, iso_utc
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
-from ktui.adapters.parsing.duration_text import format_exact_duration
-from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc
 from ktui.adapters.records.account import GapKind
 from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.keys import KeyFormat

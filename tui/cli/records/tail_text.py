@@ -14,8 +14,8 @@ from ktui.adapters.common.data_formats import (
 )
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.formats import counted, format_size
+from ktui.adapters.common.parsing.timestamps import iso_columns, iso_utc
 from ktui.adapters.common.schema_ids import has_schema_prefix
-from ktui.adapters.parsing.timestamps import iso_columns, iso_utc
 from ktui.adapters.records.decoding.batch_reader import DecodedBatch, ReadingGroup, decode_batches
 from ktui.adapters.records.decoding.formats import foreign_framing, is_text
 from ktui.adapters.records.decoding.stray_bytes import texts_or_hex

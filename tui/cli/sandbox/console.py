@@ -65,7 +65,7 @@ def _is_terminal() -> bool:
 
 def _print_cluster_status(status: SandboxStatus, wants_traffic: bool) -> int:
     """Produce sample records if requested, print the sandbox's `ktui status` and return its exit code."""
-    from ktui.tui.cli.cluster.status import print_status
+    from ktui.tui.cli.status.command import print_status
 
     if wants_traffic:
         write_traffic(status)

@@ -20,7 +20,7 @@ from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
-    from ktui.adapters.parsing.fields import Values
+    from ktui.adapters.common.parsing.fields import Values
     from ktui.adapters.schemas.subjects import SubjectRegistry
 
 _registry_option: Final = click.option(

@@ -34,7 +34,7 @@ from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only
 from ktui.tui.cli.text_table import row_line
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.tail.json_colours import highlight_json
+from ktui.tui.views.records.tail.json_colours import highlight_json
 from ktui.widgets.text.cells import Tone
 from ktui.widgets.text.fitting import text_width
 

@@ -13,9 +13,6 @@ from typing import Any
 import click
 from msgspec import to_builtins
 
-from ktui.adapters.backups.backup import BackupOptions, backup_warnings, check_destination
-from ktui.adapters.backups.file_format import Header, Trailer
-from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.backups import back_up_by_name, last_backup, track_backup
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.harms import harm_documents
@@ -24,9 +21,12 @@ from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.guarded_profiles import with_masks
+from ktui.adapters.common.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
 from ktui.adapters.live.oneshot import open_cluster
-from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
 from ktui.adapters.polling.scope import CHANGE
+from ktui.adapters.topics.backups.backup import BackupOptions, backup_warnings, check_destination
+from ktui.adapters.topics.backups.file_format import Header, Trailer
+from ktui.adapters.topics.backups.verification import verify_backup
 from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
 from ktui.tui.cli.changes.change_progress import apply_with_progress, showing_progress
 from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_notes, report_outcome

@@ -10,12 +10,12 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.keys import BytesRate, MeasuredRate, RateMethod
 from ktui.tui.cells.byte_rates import bytes_cell
-from ktui.tui.cli.cluster.partition_table import state_rank
 from ktui.tui.cli.reports.report import Column, Place, csv_only
+from ktui.tui.cli.status.partition_table import state_rank
 from ktui.tui.text.formats import UNKNOWN, number, rate, size
 from ktui.tui.text.partition_states import topic_health_text
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.topic.deletion_status import describe_deletion
+from ktui.tui.views.topics.page.deletion_status import describe_deletion
 from ktui.widgets.text.cells import TextRun, Tone, plain
 
 

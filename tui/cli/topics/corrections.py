@@ -10,8 +10,8 @@ from typing import Final, NamedTuple
 from ktui.adapters.cluster.model import MIN_ISR
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import SuggestedCommand
-from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
-from ktui.adapters.topic_files.model import DeclaredTopic
+from ktui.adapters.topics.diff.compare import Difference, DifferenceKind
+from ktui.adapters.topics.files.model import DeclaredTopic
 
 _CONFIG_NAME: Final = re.compile(r"\w[\w.-]*")
 _WHOLE_NUMBER: Final = re.compile(r"[-+]?[0-9]{1,30}")

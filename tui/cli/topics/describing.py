@@ -22,7 +22,7 @@ from ktui.adapters.dlq.names import may_be_dead_letter_topic
 from ktui.adapters.live.oneshot import Need, OpenCluster, open_cluster, require_topics
 from ktui.adapters.polling.scope import WHOLE_CLUSTER, Scope
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_details_of_topics
-from ktui.adapters.topic_users.model import TopicUsers
+from ktui.adapters.topics.users.model import TopicUsers
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.interactive import is_interactive
@@ -125,7 +125,7 @@ async def _read_details(
     is_distant: bool = False,
 ) -> _Details:
     # Imported lazily, so that the first requests do not wait for the modules that read groups.
-    from ktui.adapters.topic_users.quick import find_topic_users
+    from ktui.adapters.topics.users.quick import find_topic_users
 
     topics = _existing(snapshot, names)
     return await gather_pair(

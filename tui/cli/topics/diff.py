@@ -10,9 +10,9 @@ from ktui.adapters.cluster.mirror_topics import MirrorLog, aliases_of, remote_to
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.name_selection import select_topic_names
-from ktui.adapters.topic_diff.compare import Difference, DifferenceKind, compare_topics, select_topics
-from ktui.adapters.topic_diff.side import Side
-from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topics.diff.compare import Difference, DifferenceKind, compare_topics, select_topics
+from ktui.adapters.topics.diff.side import Side
+from ktui.adapters.topics.diff.unchecked import Unchecked
 from ktui.tui.cli.exits import ExitCode, print_note
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.reports.gaps import report_gaps

@@ -8,9 +8,9 @@ from contextlib import AsyncExitStack
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.formats import first_few
 from ktui.adapters.live.sides import open_side
-from ktui.adapters.topic_diff.unchecked import Unchecked
-from ktui.adapters.topic_files.exporting import export_topics, strimzi_api_version
-from ktui.adapters.topic_files.writing import format_topics
+from ktui.adapters.topics.diff.unchecked import Unchecked
+from ktui.adapters.topics.files.exporting import export_topics, strimzi_api_version
+from ktui.adapters.topics.files.writing import format_topics
 from ktui.tui.cli.printing import print_lines
 from ktui.tui.cli.reports.gaps import RETRY, report_gaps
 from ktui.tui.cli.selection import report_unmatched, select_topics

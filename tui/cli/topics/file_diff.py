@@ -11,11 +11,11 @@ from ktui.adapters.common.name_selection import select_topic_names
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import SuggestedCommand
 from ktui.adapters.common.text_files import STANDARD_INPUT
-from ktui.adapters.topic_diff.side import Side
-from ktui.adapters.topic_diff.unchecked import Unchecked
-from ktui.adapters.topic_files.drift import find_drift
-from ktui.adapters.topic_files.model import DeclaredTopic
-from ktui.adapters.topic_files.reading import TopicFiles, read_topic_files
+from ktui.adapters.topics.diff.side import Side
+from ktui.adapters.topics.diff.unchecked import Unchecked
+from ktui.adapters.topics.files.drift import find_drift
+from ktui.adapters.topics.files.model import DeclaredTopic
+from ktui.adapters.topics.files.reading import TopicFiles, read_topic_files
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.reports.gaps import RETRY, report_gaps

@@ -13,7 +13,7 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topics import ReplicaCounts, Topic
 from ktui.adapters.rates.keys import MeasuredRate, RateMethod
-from ktui.tui.cli.cluster.status_json import fault_documents
+from ktui.tui.cli.status.json import fault_documents
 
 if TYPE_CHECKING:
     from ktui.adapters.polling.topic_details import TopicDetails

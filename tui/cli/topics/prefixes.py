@@ -10,7 +10,7 @@ from ktui.adapters.cluster.partition_states import TopicSummary
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.rates.keys import MeasuredRate
-from ktui.adapters.topic_totals.totals import (
+from ktui.adapters.topics.prefixes.totals import (
     STATES_WORST_FIRST,
     TopicGroup,
     group_topics,

@@ -9,10 +9,10 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.polling.topic_producers import TopicProducer, fetch_topic_producers
-from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
+from ktui.tui.cli.status.json import fault_documents, iso_timestamp
 from ktui.tui.text.open_transactions import describe_open_offsets
 from ktui.tui.text.sanitise import safe
 

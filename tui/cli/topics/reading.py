@@ -16,16 +16,16 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.live.oneshot import Need, open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.frozen import frozen
-from ktui.tui.cli.cluster.partition_table import UNHEALTHY_COLUMNS, PartitionRow, partition_rows
-from ktui.tui.cli.cluster.status_json import (
-    ClassifiedPartition,
-    unhealthy_partition_document,
-    unhealthy_partitions,
-)
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Json, Report
 from ktui.tui.cli.saved_names import save_topics
 from ktui.tui.cli.selection import report_unmatched, select_topics
+from ktui.tui.cli.status.json import (
+    ClassifiedPartition,
+    unhealthy_partition_document,
+    unhealthy_partitions,
+)
+from ktui.tui.cli.status.partition_table import UNHEALTHY_COLUMNS, PartitionRow, partition_rows
 from ktui.tui.cli.topics.columns import list_columns
 from ktui.tui.cli.topics.json import Rates, list_envelope, topic_document
 from ktui.tui.cli.topics.snapshot import frozen_notes, state_gaps

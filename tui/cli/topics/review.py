@@ -11,9 +11,8 @@ from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.live.oneshot import open_cluster, require_topics
-from ktui.adapters.review.model import Finding, Skew, TopicReview, Unchecked, reclaimable_bytes
-from ktui.adapters.review.reviewer import TopicReviewer
-from ktui.tui.cli.cluster.status_json import fault_documents
+from ktui.adapters.topics.review.model import Finding, Skew, TopicReview, Unchecked, reclaimable_bytes
+from ktui.adapters.topics.review.reviewer import TopicReviewer
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.fitting import prose
 from ktui.tui.cli.fitting.width import fit_text, output_width
@@ -21,6 +20,7 @@ from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Report, csv_only
 from ktui.tui.cli.selection import report_unmatched, select_topics
+from ktui.tui.cli.status.json import fault_documents
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.topic_review import describe_totals, explain

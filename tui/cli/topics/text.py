@@ -12,7 +12,7 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
-from ktui.tui.cli.cluster.partition_table import format_broker_ids, format_leader
+from ktui.tui.cli.status.partition_table import format_broker_ids, format_leader
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.topics.columns import health_label
 from ktui.tui.text.formats import UNKNOWN, number, size_with_unit, topic_id

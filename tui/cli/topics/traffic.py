@@ -14,9 +14,9 @@ import click
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.duration_text import format_exact_duration
+from ktui.adapters.common.parsing.timestamps import format_timestamp_ms, iso_utc
 from ktui.adapters.live.broker_lookup import create_broker_lookup
-from ktui.adapters.parsing.duration_text import format_exact_duration
-from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc
 from ktui.adapters.rates.past.history import TrafficHistory, TrafficQuery
 from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, TrafficStep, step_boundaries
 from ktui.past_rate import PastEstimate

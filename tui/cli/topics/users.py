@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any, Final
 
-from ktui.adapters.topic_users.model import TopicUser, TopicUsers
-from ktui.adapters.topic_users.wording import gap_text, labels_by_relation
+from ktui.adapters.topics.users.model import TopicUser, TopicUsers
+from ktui.adapters.topics.users.wording import gap_text, labels_by_relation
 from ktui.tui.text.formats import first_few
 from ktui.tui.text.sanitise import safe
 

@@ -17,10 +17,10 @@ from ktui.adapters.live.oneshot import Need, OpenCluster, open_cluster, require_
 from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
 from ktui.adapters.transactions.verdict import TransactionStatus
-from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Place, Report, csv_only
+from ktui.tui.cli.status.json import fault_documents, iso_timestamp
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.transactions import abort_command, format_groups, format_transactional_id, verdict_reason

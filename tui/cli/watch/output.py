@@ -8,11 +8,11 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.alerts.model import Alert
-from ktui.adapters.alerts.payloads import alert_document
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.suggestions import naming_cluster
 from ktui.adapters.problems.model import Problem
+from ktui.adapters.watch.alerts.model import Alert
+from ktui.adapters.watch.alerts.payloads import alert_document
 from ktui.tui.cli.watch.printer import BackgroundPrinter
 from ktui.tui.problems.commands import next_command
 from ktui.tui.problems.descriptions import describe_effect, problem_title, shell_step

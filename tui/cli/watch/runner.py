@@ -11,22 +11,22 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.alerts.model import TEST, Alert
-from ktui.adapters.alerts.receivers import (
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.problems.model import Severity
+from ktui.adapters.recordings.directories.writer import RecordingRetention
+from ktui.adapters.watch.alerts.model import TEST, Alert
+from ktui.adapters.watch.alerts.receivers import (
     AlertDeliveryError,
     AlertRejectedError,
     CommandReceiver,
     Receiver,
     WebReceiver,
 )
-from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.secret import Secret
-from ktui.adapters.metrics.offset_poller import PERIOD_S
-from ktui.adapters.metrics.server import PATH, MetricsServer
-from ktui.adapters.problems.model import Severity
-from ktui.adapters.recordings.directories.writer import RecordingRetention
+from ktui.adapters.watch.metrics.offset_poller import PERIOD_S
+from ktui.adapters.watch.metrics.server import PATH, MetricsServer
 from ktui.adapters.watch.recording import WatchRecorder
 from ktui.adapters.watch.watcher import ClusterWatcher, WatchConfig
 from ktui.frozen import frozen

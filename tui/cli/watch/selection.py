@@ -9,11 +9,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
-from ktui.adapters.alerts.receivers import Receiver, WebReceiver
 from ktui.adapters.client.connections.cluster_options import options_with_zookeeper
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.open_files import raise_open_file_limit
+from ktui.adapters.watch.alerts.receivers import Receiver, WebReceiver
 from ktui.frozen import frozen
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.connection_notes import print_connection_notes

@@ -9,12 +9,12 @@ from itertools import dropwhile, filterfalse
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.past.model import EventHistory
-from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot, unfinished
-from ktui.adapters.timeline.incident import with_sequence
-from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
-from ktui.adapters.timeline.numbering import renumbered
+from ktui.adapters.events.entries import EntryBatch, TimelineEntry
+from ktui.adapters.events.event_group import EventGroup, TimelineSnapshot, unfinished
+from ktui.adapters.events.incident import with_sequence
+from ktui.adapters.events.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
+from ktui.adapters.events.numbering import renumbered
+from ktui.adapters.events.past.model import EventHistory
 from ktui.tui.console.saved.run import MAX_GROUPS, Run
 from ktui.tui.text.formats import age
 

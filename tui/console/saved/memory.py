@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
+from ktui.adapters.events.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
 from ktui.tui.console.saved.fingerprint import Fingerprint
 from ktui.tui.console.saved.history import Period, join_runs, with_history
 from ktui.tui.console.saved.run import FieldChoice, Run, Sort, SortChoice

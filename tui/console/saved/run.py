@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Final, NamedTuple
 
-from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.events.event_group import EventGroup
 from ktui.frozen import frozen
 from ktui.tui.console.saved.fingerprint import NO_FINGERPRINT, Fingerprint
 

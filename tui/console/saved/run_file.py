@@ -10,9 +10,9 @@ from msgspec import Meta, Struct, field
 from msgspec.structs import astuple
 
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup
-from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.events.entries import EntryCause, EntryValue, TimelineEntry
+from ktui.adapters.events.event_group import EventGroup
+from ktui.adapters.events.kinds import EventKind
 from ktui.tui.console.saved.fingerprint import NO_FINGERPRINT, Fingerprint
 from ktui.tui.console.saved.run import MAX_GROUPS, FieldChoice, Run, Sort, SortChoice
 

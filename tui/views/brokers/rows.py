@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
+from ktui.adapters.brokers.latency.model import NOT_MEASURED, LatencySnapshot
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.cordons import is_broker_cordoned
 from ktui.adapters.cluster.misreported_brokers import hung_brokers, may_lead_unseen
@@ -25,7 +26,6 @@ from ktui.adapters.cluster.problems.node_states import (
     voter_health,
 )
 from ktui.adapters.cluster.stale_sizes import LOG_DIRS, brokers_with_stale_sizes, total_replica_bytes
-from ktui.adapters.latency.model import NOT_MEASURED, LatencySnapshot
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.frozen import frozen

@@ -10,7 +10,7 @@ from typing import ClassVar, Final
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
-from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.common.parsing.timestamps import iso_utc
 from ktui.adapters.rates.keys import RateKey
 from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.tui.actions.command import CommandError

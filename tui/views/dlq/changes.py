@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dlq.selection import SendBack
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.common.parsing.fields import FieldTimeContext
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog

@@ -29,7 +29,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.dlq.rows import format_origin
-from ktui.tui.views.tail.json_colours import highlight_json, unescape_unicode
+from ktui.tui.views.records.tail.json_colours import highlight_json, unescape_unicode
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut, cut_line, fit_line, wrap_line
 

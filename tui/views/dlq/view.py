@@ -35,8 +35,8 @@ from ktui.tui.views.dlq.comparison import DeadLetterDecoder, DeadLetterPair, pai
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.periodic_reader import PeriodicReader
-from ktui.tui.views.tail.read_options import create_decoder
-from ktui.tui.views.topic.dead_letter_note import find_dead_letter_connector
+from ktui.tui.views.records.tail.read_options import create_decoder
+from ktui.tui.views.topics.page.dead_letter_note import find_dead_letter_connector
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, Row, RowModel, TupleModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone

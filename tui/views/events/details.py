@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup
-from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.event_group import EventGroup
+from ktui.adapters.events.kinds import EventKind
 from ktui.tui.text.events import (
     describe_consequences,
     describe_outcome,

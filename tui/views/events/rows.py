@@ -13,11 +13,11 @@ from typing import Final
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.events.kinds import UNCLEAN
+from ktui.adapters.events.milestones import with_milestones
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui.adapters.timeline.kinds import UNCLEAN
-from ktui.adapters.timeline.milestones import with_milestones
 from ktui.frozen import frozen
 from ktui.tui.cells.names import topic_names
 from ktui.tui.cells.values import time_cell

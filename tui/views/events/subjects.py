@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 
-from ktui.adapters.timeline.changes import ChangeBlock
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup
-from ktui.adapters.timeline.kinds import KINDS, EventKind
+from ktui.adapters.events.changes import ChangeBlock
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.event_group import EventGroup
+from ktui.adapters.events.kinds import KINDS, EventKind
 from ktui.tui.lists.relations import PROBLEM
 from ktui.tui.subject import Kind, Ref, Subject, partition_subject, subject_of
 

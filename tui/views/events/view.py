@@ -13,8 +13,8 @@ from textual.widget import Widget
 
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.milestones import Milestone
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.milestones import Milestone
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.recordings import is_recorded
 from ktui.tui.console.state import ConsoleState

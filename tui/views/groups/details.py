@@ -20,7 +20,7 @@ from ktui.tui.text.names import short_partition
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.group_history.lag_chart import LagChartSize, observed_lag_chart
+from ktui.tui.views.groups.history.lag_chart import LagChartSize, observed_lag_chart
 from ktui.tui.views.groups.notes import RetentionLookup, lag_advice, offset_warnings
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone

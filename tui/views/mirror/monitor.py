@@ -14,7 +14,7 @@ from ktui.adapters.common.errors import AdapterError, AuthenticationError, Confi
 from ktui.adapters.live.sides import open_side
 from ktui.adapters.mirror.check import MirrorCheck
 from ktui.adapters.mirror.model import MirrorReport
-from ktui.adapters.topic_diff.side import Side
+from ktui.adapters.topics.diff.side import Side
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.profiles.connection import unattended_connection_config
 from ktui.tui.text.mirror import describe_outage

@@ -6,10 +6,10 @@ from collections.abc import Collection, Hashable, Iterator
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.displaced_leaders import count_displaced_leaders
-from ktui.adapters.past.model import DEFAULT_SPAN_S
+from ktui.adapters.events.kinds import EventKind
+from ktui.adapters.events.milestones import with_milestones
+from ktui.adapters.events.past.model import DEFAULT_SPAN_S
 from ktui.adapters.problems.model import ProblemKind
-from ktui.adapters.timeline.kinds import EventKind
-from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.saved.history import Gap, TimelineWithHistory
 from ktui.tui.text.events import (

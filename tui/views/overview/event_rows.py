@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.timeline.event_group import EventGroup
-from ktui.adapters.timeline.milestones import with_milestones
+from ktui.adapters.events.event_group import EventGroup
+from ktui.adapters.events.milestones import with_milestones
 from ktui.tui.text.events import event_group_tone
 from ktui.tui.views.overview.facts import OverviewFacts
 from ktui.widgets.text.cells import Tone

@@ -8,11 +8,11 @@ from typing import NamedTuple
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.events.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates.busiest import BusyTopic
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.lists.impact import NO_IMPACT, PartitionImpact

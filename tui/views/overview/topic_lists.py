@@ -6,9 +6,9 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
+from ktui.adapters.events.kinds import EventKind
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.rates.changes import Changes
-from ktui.adapters.timeline.kinds import EventKind
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
 from ktui.tui.lists.offline_traffic import find_interrupted_topics

@@ -14,7 +14,7 @@ from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL, Reas
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems.notes import safe_replication_factor
 from ktui.adapters.common.formats import counted
-from ktui.adapters.placement.model import PlacementPlan
+from ktui.adapters.partitions.model import PlacementPlan
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
@@ -26,8 +26,8 @@ from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.balance.dialog import BatchedRunDialog
 from ktui.tui.views.messages import Navigate
+from ktui.tui.views.partitions.balance.dialog import BatchedRunDialog
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster

@@ -27,9 +27,9 @@ from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
 from ktui.tui.text.formats import number
 from ktui.tui.text.partition_states import STATE_TEXTS
+from ktui.tui.views.topic_consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.tui.views.topics import rows as topic_table
 from ktui.tui.views.topics.columns import TopicRowContext
-from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.widgets.tables.names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun

@@ -16,7 +16,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import address_and_rack
 from ktui.tui.views.problems.affected_clients import KnownClients
 from ktui.tui.views.problems.details import detail_lines, impacted_broker
-from ktui.tui.views.topics.consumers import ConsumerIndexer
+from ktui.tui.views.topic_consumers import ConsumerIndexer
 from ktui.widgets.text.cells import plain
 
 _WIDTH: Final = 600

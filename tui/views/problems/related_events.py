@@ -12,10 +12,10 @@ from itertools import islice
 from typing import Final
 
 from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.events.kinds import LEADER_KINDS, EventKind
 from ktui.adapters.problems.model import Problem
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui.adapters.timeline.kinds import LEADER_KINDS, EventKind
 from ktui.tui.text.events import (
     OBSERVED,
     counted_changes,

@@ -13,8 +13,8 @@ from ktui.adapters.cluster.partition_states import lasting_stalls, problem_parti
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.parsing.durations import parse_duration_ms
 from ktui.adapters.common.steps import Steps
-from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -58,7 +58,7 @@ from ktui.tui.views.problems.filtering import FilteredProblemRows, ProblemSearch
 from ktui.tui.views.problems.related_events import related_event_lines
 from ktui.tui.views.tab_names import tab_names
 from ktui.tui.views.tabbed_view import TAB_STEPS
-from ktui.tui.views.topics.consumers import ConsumerIndexer
+from ktui.tui.views.topic_consumers import ConsumerIndexer
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone

@@ -7,9 +7,9 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import TimelineSnapshot
-from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.event_group import TimelineSnapshot
+from ktui.adapters.events.kinds import EventKind
 from ktui.frozen import frozen
 from ktui.tui.text.formats import age
 from ktui.tui.text.times import TimeFormatter

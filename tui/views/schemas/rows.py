@@ -14,7 +14,7 @@ from ktui.tui.cells.columns import Column, Columns
 from ktui.tui.cells.values import text_cell
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.tail.json_colours import highlight_json
+from ktui.tui.views.records.tail.json_colours import highlight_json
 from ktui.widgets.tables.names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone

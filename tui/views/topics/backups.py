@@ -10,21 +10,21 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.backups.backup import (
+from ktui.adapters.changes.backups import back_up_by_name, last_backup, track_backup
+from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.common.parsing.fields import Field, FieldTimeContext, parse_byte_rate, parse_path
+from ktui.adapters.topics.backups.backup import (
     BackupOptions,
     BackupResult,
     backup_warnings,
     check_destination,
     default_file_name,
 )
-from ktui.adapters.backups.file_reader import file_stamp
-from ktui.adapters.backups.verification import Progress, VerifiedBackup, verify_backup
-from ktui.adapters.changes.backups import back_up_by_name, last_backup, track_backup
-from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
-from ktui.adapters.changes.restores.request import RestoreTopic
-from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
-from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_byte_rate, parse_path
+from ktui.adapters.topics.backups.file_reader import file_stamp
+from ktui.adapters.topics.backups.verification import Progress, VerifiedBackup, verify_backup
 from ktui.tui.actions.selection import Selection
 from ktui.tui.dialogs.change_form import YES, input_spec, parse_fields
 from ktui.tui.dialogs.host import DialogHost

@@ -9,7 +9,7 @@ from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stal
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.adapters.topic_totals.totals import sum_known, total_rate, total_size
+from ktui.adapters.topics.prefixes.totals import sum_known, total_rate, total_size
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.formats import UNKNOWN, rate
 from ktui.tui.text.sanitise import safe

@@ -19,7 +19,7 @@ from ktui.adapters.changes.topics.definition import newest_backup, newest_defini
 from ktui.adapters.client.connections.blocking.policy import Purpose
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
-from ktui.adapters.parsing.fields import Field
+from ktui.adapters.common.parsing.fields import Field
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed

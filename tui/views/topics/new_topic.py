@@ -9,7 +9,7 @@ from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.common.parsing.fields import FieldTimeContext
 from ktui.tui.dialogs.change_form import parse_fields, parse_form
 from ktui.tui.text.sanitise import safe
 

@@ -93,7 +93,7 @@ class NewestRecords:
         """
         from ktui.adapters.records.reading.newest import fetch_recent_records
 
-        import_module("ktui.tui.views.tail.lines")
+        import_module("ktui.tui.views.records.tail.lines")
         topic = self._settled_topic
         previous = self._result
         if topic is None:
@@ -122,9 +122,9 @@ class NewestRecords:
         if not result.records:
             return ((*head, TextRun("none found", Tone.MUTED)),)
         from ktui.adapters.records.decoding.format_sample import sample_records
-        from ktui.tui.views.tail.json_columns import JsonColumns
-        from ktui.tui.views.tail.lines import TailLineFormatter
-        from ktui.tui.views.tail.read_options import create_decoder
+        from ktui.tui.views.records.tail.json_columns import JsonColumns
+        from ktui.tui.views.records.tail.lines import TailLineFormatter
+        from ktui.tui.views.records.tail.read_options import create_decoder
 
         self._decoder = self._decoder or create_decoder(self._state.settings, self._changed, AUTO_FORMATS)
         self._decoder.samples = sample_records(result.records[0].topic, result.records)

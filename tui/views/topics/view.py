@@ -43,6 +43,7 @@ from ktui.tui.views.last_writes import LastWriteReader
 from ktui.tui.views.messages import Navigate, SwitchList
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.tabbed_view import TAB_STEPS
+from ktui.tui.views.topic_consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics import by_prefix, rows
 from ktui.tui.views.topics.byte_changes import ByteChanges
 from ktui.tui.views.topics.columns import (
@@ -53,7 +54,6 @@ from ktui.tui.views.topics.columns import (
     TopicSortFacts,
 )
 from ktui.tui.views.topics.config_filter import ConfigFilterReader
-from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
 from ktui.tui.views.topics.newest_records import NewestRecords
 from ktui.tui.views.topics.rate_ranks import RateRanks

@@ -29,7 +29,7 @@ from ktui.adapters.changes.reassignments.batched.verdicts import (
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.request_errors import PreconditionError
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 _CANCELLED: Final = "the run was cancelled"
 _STOP_WAIT_FACTOR: Final = 4

@@ -15,8 +15,8 @@ from ktui.adapters.changes.reassignments.batched.verdicts import find_partition,
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.formats import counted
-from ktui.adapters.placement.model import Move
-from ktui.adapters.placement.notes import name_brokers
+from ktui.adapters.partitions.model import Move
+from ktui.adapters.partitions.notes import name_brokers
 
 
 class BlockedMoves:

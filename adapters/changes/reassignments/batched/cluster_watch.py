@@ -21,7 +21,7 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.common.errors import RequestError, WrongClusterError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
-from ktui.adapters.placement.model import Move, Replicas
+from ktui.adapters.partitions.model import Move, Replicas
 from ktui.frozen import frozen
 
 _REST_FACTOR: Final = 10

@@ -20,8 +20,8 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import LogDirUsage
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.adapters.common.request_errors import PreconditionError
-from ktui.adapters.placement.disk_room import DiskRoom, bytes_at, open_directories, volumes
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.disk_room import DiskRoom, bytes_at, open_directories, volumes
+from ktui.adapters.partitions.model import Move
 from ktui.frozen import frozen
 
 _RESERVE_SHARE: Final = 0.02

@@ -25,7 +25,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.placement.model import Replicas
+from ktui.adapters.partitions.model import Replicas
 
 _MAX_LISTED: Final = 20
 _Held = dict[TopicPartition, Replicas]

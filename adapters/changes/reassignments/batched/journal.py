@@ -16,7 +16,7 @@ from ktui.adapters.changes.reassignments.throttle import ThrottleConfigs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.suggestions import SuggestedCommand
-from ktui.adapters.placement.model import DEFAULT_LIMIT, Move
+from ktui.adapters.partitions.model import DEFAULT_LIMIT, Move
 from ktui.frozen import frozen
 
 DEFAULT_MOVES_PER_BROKER: Final = 5

@@ -21,7 +21,7 @@ from ktui.adapters.changes.reassignments.throttle import (
 )
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.placement.model import Move, Replicas
+from ktui.adapters.partitions.model import Move, Replicas
 
 FORMAT: Final = 1
 

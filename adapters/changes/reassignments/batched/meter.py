@@ -11,7 +11,7 @@ from ktui.adapters.changes.reassignments.batched.disks import DiskReadings
 from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, MoveJournal
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.formats import counted, format_size, format_throughput
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 WINDOW_S: Final = 60.0
 """The time over which rates are averaged. Throttled brokers send in bursts, with up to 11 seconds between them."""

@@ -7,7 +7,7 @@ from collections import Counter, deque
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 
 class Route(NamedTuple):

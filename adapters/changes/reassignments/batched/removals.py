@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Mapping
 
 from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND
 from ktui.adapters.common.formats import counted
-from ktui.adapters.placement.notes import name_brokers
+from ktui.adapters.partitions.notes import name_brokers
 
 Config = tuple[int | str, str]
 """A broker ID or topic name, and one of its throttle configs."""

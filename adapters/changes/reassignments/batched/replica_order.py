@@ -19,7 +19,7 @@ from ktui.adapters.changes.reassignments.batched.verdicts import (
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 
 async def restore_order(context: ApplyContext, ended: Iterable[Move]) -> set[TopicPartition]:

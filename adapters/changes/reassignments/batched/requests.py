@@ -16,7 +16,7 @@ from ktui.adapters.client.requests.alter_reassignments import alter_reassignment
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.elect_leaders import elect_preferred
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.placement.model import Move, Replicas
+from ktui.adapters.partitions.model import Move, Replicas
 
 
 async def send_reassignments(

@@ -40,7 +40,7 @@ from ktui.adapters.changes.reassignments.batched.verdicts import (
 )
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import AuthorizationError, NotSupportedError
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 _DELETION_WAIT_FACTOR: Final = 6
 """The time for a broker to free the space of a removed replica, as a multiple of the usual wait. That makes 90

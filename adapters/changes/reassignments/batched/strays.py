@@ -16,8 +16,8 @@ from ktui.adapters.changes.reassignments.batched.cluster_watch import read_topic
 from ktui.adapters.changes.reassignments.batched.disks import read_disks
 from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
 from ktui.adapters.changes.reassignments.batched.verdicts import find_partition
-from ktui.adapters.placement.model import Move
-from ktui.adapters.placement.notes import name_some
+from ktui.adapters.partitions.model import Move
+from ktui.adapters.partitions.notes import name_some
 
 
 async def with_strays(

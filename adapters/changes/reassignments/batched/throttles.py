@@ -35,7 +35,7 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError, RequestError
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 _SWEEP_FACTOR: Final = 50
 """The time within which removals from several brokers count as one, as a multiple of the usual poll interval."""

@@ -19,8 +19,8 @@ from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.topics.configs import read_topic_values
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.parsing.fields import Field
 from ktui.adapters.common.suggestions import STATUS
-from ktui.adapters.parsing.fields import Field
 
 ALLOW_UNCLEAN: Final = Field(
     "allows_unclean",

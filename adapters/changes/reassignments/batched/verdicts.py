@@ -12,7 +12,7 @@ from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.formats import and_more
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 TOPIC_DELETED: Final = "the topic was deleted"
 TOPIC_RECREATED: Final = "the topic was deleted and recreated"

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.backups import unread_bytes
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.topics.backups import unread_bytes
 from tests.adapters.changes.destructive import faults, scenario
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.simulated.segments import SegmentCluster

@@ -20,7 +20,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError
-from ktui.adapters.placement.model import BrokerUsage, Move, PlacementPlan
+from ktui.adapters.partitions.model import BrokerUsage, Move, PlacementPlan
 from tests.adapters.changes.uneven_cluster import UnevenCluster
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.patience import patient

@@ -24,7 +24,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import GuardError
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 from ktui.tui.cli.partitions import changing
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import kraft, partition, topic

@@ -33,7 +33,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Move, PlacementPlan
+from ktui.adapters.partitions.model import DEFAULT_LIMIT, BrokerUsage, Move, PlacementPlan
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.scenarios import with_orders
 from tests.support.clusters.simulated.cluster import SimulatedCluster

@@ -12,7 +12,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError, UnknownOutcomeError
-from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.common.parsing.fields import FieldTimeContext
 from tests.adapters.changes.scenarios import with_quorum
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.quorum import LOG_END

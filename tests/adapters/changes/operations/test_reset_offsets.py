@@ -23,8 +23,8 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.common.parsing.fields import ZonedTimestamp
 from ktui.adapters.common.request_errors import SimilarNameError
-from ktui.adapters.parsing.fields import ZonedTimestamp
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.operations.group_stage import Stage

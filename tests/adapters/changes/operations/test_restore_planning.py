@@ -7,7 +7,6 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.backups.group_offsets import TopicGroups
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations import restore_planning
 from ktui.adapters.changes.registry import operation_for
@@ -17,6 +16,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AuthorizationError, ConfigError, NoResponseError
+from ktui.adapters.topics.backups.group_offsets import TopicGroups
 from tests.adapters.changes.operations.group_stage import MEMBER
 from tests.adapters.changes.scenarios import validated_creations
 from tests.support.backups import stored, write_backup

@@ -11,8 +11,6 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.backups.upload import Upload
-from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operations import restore_steps
 from ktui.adapters.changes.restores import target as restore_target
@@ -24,6 +22,8 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AuthorizationError, GuardError, NoResponseError
 from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.topics.backups.upload import Upload
+from ktui.adapters.topics.backups.verification import verify_backup
 from tests.support.backups import stored, write_backup
 
 

@@ -8,13 +8,13 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.change import PermissionRequirement
 from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui.adapters.changes.plan import ChangeStage
 from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
+from ktui.adapters.topics.backups.verification import verify_backup
 from tests.adapters.changes.operations.group_stage import MEMBER
 from tests.support.backups import stored, write_backup
 

@@ -15,11 +15,11 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.common.errors import NoResponseError, RequestError
-from ktui.adapters.placement.model import Move, PartitionState, PlacementPlan
-from ktui.adapters.placement.replicas import plan_drain
+from ktui.adapters.partitions.model import Move, PartitionState, PlacementPlan
+from ktui.adapters.partitions.replicas import plan_drain
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.scenarios import with_orders
-from tests.adapters.placement.layouts import disk
+from tests.adapters.partitions.layouts import disk
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import broker, kraft, partition, topic
 

@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.restores.checks import check_target
 from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.changes.restores.target import find_conflicts
+from ktui.adapters.topics.backups.verification import verify_backup
 from tests.support.backups import CREATED_MS, stored, write_backup
 
 REFUSED = [True]

@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.backups.group_offsets import TopicGroups
-from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.restores.consequences import (
     offset_warnings,
     restored_group_warnings,
     skipped_group_warnings,
 )
 from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.topics.backups.group_offsets import TopicGroups
+from ktui.adapters.topics.backups.verification import verify_backup
 from tests.support.backups import stored, write_backup
 
 

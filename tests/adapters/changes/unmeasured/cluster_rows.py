@@ -27,7 +27,7 @@ from ktui.adapters.changes.topic_spec import CreateTopic, parse_configs
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import MIN_ISR, Mode
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 from tests.adapters.changes.groups.sample_commits import log_commits
 from tests.adapters.changes.scenarios import DOWN
 from tests.adapters.changes.unmeasured.failing_reads import Failure

@@ -94,7 +94,7 @@ def test_no_other_code_parses_or_verifies_batch_headers() -> None:
         and raw_access.search(path.read_text("utf-8"))
     }
     assert users == {
-        "adapters/backups/verification.py",  # uses CRC-32C for the lines of a file, not for batches
+        "adapters/topics/backups/verification.py",  # uses CRC-32C for the lines of a file, not for batches
         "adapters/client/connections/aiokafka_imports.py",
         "adapters/records/reading/scan.py",  # verifies the batches that callers of the released API pass in
     }

@@ -9,7 +9,6 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups.coordinators import require_group
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
@@ -17,6 +16,7 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.authentication.client_properties import parse_security
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.confirmation.confirm import MAX_TOPICS, MetadataCheck
 from ktui.adapters.client.connections.codec import ApiKey

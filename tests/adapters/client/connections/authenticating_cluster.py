@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from ktui.adapters.authentication.client_properties import parse_security
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.authentication.client_properties import parse_security
+from ktui.adapters.client.authentication.security import Security
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool

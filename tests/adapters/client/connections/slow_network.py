@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from ktui.adapters.authentication.security import PLAINTEXT, Security
+from ktui.adapters.client.authentication.security import PLAINTEXT, Security
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import parse_addresses
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, HANDSHAKE, handshake_response, verdict

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication import login_limiter
-from ktui.adapters.authentication.client_properties import read_security
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.authentication import login_limiter
+from ktui.adapters.client.authentication.client_properties import read_security
+from ktui.adapters.client.authentication.security import Security
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool

@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections import connection, dial
 from ktui.adapters.client.connections.connection import MAX_RESPONSE_BYTES, Connection, ConnectionOpener
 from ktui.adapters.client.connections.link import VersionRange
@@ -152,7 +152,7 @@ def test_hung_dns_lookup_does_not_delay_process_exit() -> None:
         from ktui.adapters.common.addresses import Address
         from ktui.adapters.common.errors import ConnectError
         from ktui.adapters.client.connections.connection import ConnectionOpener
-        from ktui.adapters.authentication.security import PLAINTEXT
+        from ktui.adapters.client.authentication.security import PLAINTEXT
         socket.getaddrinfo = lambda *args, flags=0, **options: (
             (_ for _ in ()).throw(socket.gaierror(-2, "")) if flags else threading.Event().wait())
         async def main():

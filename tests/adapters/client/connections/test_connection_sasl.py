@@ -10,9 +10,9 @@ import pytest
 from aiokafka.conn import AIOKafkaConnection
 from aiokafka.errors import SaslAuthenticationFailed
 
-from ktui.adapters.authentication import token_source
-from ktui.adapters.authentication.client_properties import parse_security, read_security
-from ktui.adapters.authentication.security import Mechanism, PasswordLogin, Security, SecurityProtocol
+from ktui.adapters.client.authentication import token_source
+from ktui.adapters.client.authentication.client_properties import parse_security, read_security
+from ktui.adapters.client.authentication.security import Mechanism, PasswordLogin, Security, SecurityProtocol
 from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
 from ktui.adapters.client.connections.reasons import describe_sasl_error
 from ktui.adapters.client.connections.request_frames import RawRequest

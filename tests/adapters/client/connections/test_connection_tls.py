@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.authentication.certificate_validity import CertificateValidity
-from ktui.adapters.authentication.client_properties import parse_security
-from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.client.authentication.client_properties import parse_security
+from ktui.adapters.client.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.frame_reader import FrameReader
 from ktui.adapters.client.connections.request_frames import RawRequest

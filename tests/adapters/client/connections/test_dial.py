@@ -6,12 +6,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.authentication.security import Security
 from ktui.adapters.client.connections.dial import DialProgress, dial
 from ktui.adapters.client.connections.socket_opener import SocketOpener
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.tunnels.tunnel import Tunnel
 
 
 async def test_new_connection_has_tcp_keepalive_enabled() -> None:

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.authentication.security import (
+from ktui.adapters.client.authentication.security import (
     PLAINTEXT,
     Mechanism,
     PasswordLogin,
@@ -20,13 +20,13 @@ from ktui.adapters.authentication.security import (
 from ktui.adapters.client.connections.attempt import ConnectAttempt
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.tunnels.command import CommandTunnel
+from ktui.adapters.client.tunnels.proxies import SocksProxy
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConnectError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.polling.each_controller import is_node_responding
-from ktui.adapters.tunnels.command import CommandTunnel
-from ktui.adapters.tunnels.proxies import SocksProxy
 from tests.adapters.client.connections.stub import Stub, running, tcp_server
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S

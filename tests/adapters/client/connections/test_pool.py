@@ -10,7 +10,7 @@ from functools import partial
 
 import pytest
 
-from ktui.adapters.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.client.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication import kerberos
-from ktui.adapters.authentication.client_properties import parse_security
-from ktui.adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
-from ktui.adapters.authentication.security import KerberosLogin, Security, SecurityProtocol
-from ktui.adapters.authentication.token_source import TokenSource
+from ktui.adapters.client.authentication import kerberos
+from ktui.adapters.client.authentication.client_properties import parse_security
+from ktui.adapters.client.authentication.credential_reloader import RELOAD_INTERVAL_S
+from ktui.adapters.client.authentication.security import KerberosLogin, Security, SecurityProtocol
+from ktui.adapters.client.authentication.token_source import TokenSource
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.common.errors import ConnectError, FailureKind
 from ktui.adapters.common.secret import Secret

@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from ktui.adapters.authentication import login_limiter
+from ktui.adapters.client.authentication import login_limiter
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep
 from tests.adapters.client.connections.authenticating_cluster import MINUTE, Cluster, login

@@ -9,7 +9,6 @@ from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 from unittest.mock import patch
 
-from ktui.adapters.backups.backup import BackupOptions, BackupResult, back_up_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.records.filters.parser import parse_filter
@@ -17,6 +16,7 @@ from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.reading.start import stream_tail
 from ktui.adapters.records.tail_spec import Delivery, TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
+from ktui.adapters.topics.backups.backup import BackupOptions, BackupResult, back_up_topic
 from tests.support.clusters.simulated.partition import NOW_MS, SimulatedPartition
 from tests.support.clusters.simulated.presets import TwoBrokerCluster
 

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.brokers.safe_to_stop.judge import assess_stop
+from ktui.adapters.brokers.safe_to_stop.model import ReasonKind
 from ktui.adapters.cluster.elections import UncleanElection
 from ktui.adapters.cluster.model import BrokerState, ControllerProbe, Quorum, QuorumReplica
 from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_health
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
-from ktui.adapters.safe_to_stop.judge import assess_stop
-from ktui.adapters.safe_to_stop.model import ReasonKind
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.text.stop_reasons import describe_stop_reason
 from tests.support.broker_faults import (

@@ -21,15 +21,15 @@ from ktui.adapters.cluster.problems.node_states import count_brokers_up, without
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
-from ktui.tui.cli.cluster.status_json import status_document
-from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.cli.status.json import status_document
+from ktui.tui.cli.status.text import status_lines
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.recovery import describe_recovery
 from ktui.tui.text.header import HeaderContext, header_segments
 from ktui.tui.views.brokers.rows import title
 from tests.support.broker_faults import cluster, counted, network, replica, with_isr
 from tests.tui.builders import NOW, broker, partition, topic
-from tests.tui.cli.cluster.exit_codes import status_exit_code
+from tests.tui.cli.status.exit_codes import status_exit_code
 
 CUT_OFF = (ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW - 5),)
 

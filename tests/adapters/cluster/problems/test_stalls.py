@@ -11,7 +11,7 @@ import pytest
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.problems import stalls
 from ktui.adapters.cluster.topics import Topic, TopicSettings
-from tests.adapters.timeline.scripted_cluster import START, up
+from tests.adapters.events.scripted_cluster import START, up
 from tests.support.clusters.tables import build_table
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 

@@ -12,6 +12,7 @@ import pytest
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
+from ktui.adapters.events.kinds import EventKind as Happening
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.schedule import PARTITIONS_PER_S
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS
@@ -34,7 +35,6 @@ from ktui.adapters.recordings.derived.pacing import BURST_S, GroupPacer
 from ktui.adapters.recordings.payload import Blobs
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.kinds import EventKind as Happening
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.derived.recorded_cluster import (
     RecordedCluster,

@@ -10,6 +10,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.events.kinds import EventKind
 from ktui.adapters.recordings import writer
 from ktui.adapters.recordings.directories.files import list_recordings
 from ktui.adapters.recordings.directories.locations import cluster_directory, locate_recordings
@@ -21,7 +22,6 @@ from ktui.adapters.recordings.directories.writer import (
 )
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.recordings.derived.recorded_cluster import (
     RecordedCluster,
     comparable,

@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MaskRule, Masks
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.common.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.registry_client import SubjectSchemaId
 from ktui.adapters.records.decoding.schemas import SchemaRegistry

@@ -11,7 +11,7 @@ from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.filters.wider import suggest_wider
 from ktui.adapters.records.matching import matcher
 from ktui.tui.resources.records import tail_filter
-from ktui.tui.views.tail.filter_stack import FilterStack
+from ktui.tui.views.records.tail.filter_stack import FilterStack
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 

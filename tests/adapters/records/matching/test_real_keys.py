@@ -18,7 +18,7 @@ from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.resources.records import tail_filter
-from ktui.tui.views.tail.trace_form import key_filter
+from ktui.tui.views.records.tail.trace_form import key_filter
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.corpus.topics import SCHEMAS, TOPICS, records_of

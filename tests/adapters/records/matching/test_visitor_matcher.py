@@ -27,8 +27,13 @@ from ktui.adapters.records.reading.start import make_filter_adapter, registry_fo
 from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.tail.record_text import RecordDisplayOptions, ValueMode, record_lines, value_to_copy
-from ktui.tui.views.tail.schema_links import schema_location
+from ktui.tui.views.records.tail.record_text import (
+    RecordDisplayOptions,
+    ValueMode,
+    record_lines,
+    value_to_copy,
+)
+from ktui.tui.views.records.tail.schema_links import schema_location
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.record_lines import field_row
 from tests.support.searches import offsets, scan_records, search

@@ -11,7 +11,7 @@ from ktui.adapters.records.reading.start import start_tail
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
-from ktui.tui.views.tail.lines import counts_line, empty_list_message
+from ktui.tui.views.records.tail.lines import counts_line, empty_list_message
 from ktui.widgets.text.cells import plain
 from tests.support.clusters.simulated.partition import SimulatedPartition
 from tests.support.clusters.simulated.presets import TwoBrokerCluster

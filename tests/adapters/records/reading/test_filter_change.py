@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.parsing import safe_regex
+from ktui.adapters.common.parsing import safe_regex
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.start import LiveTail

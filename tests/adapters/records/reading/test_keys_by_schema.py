@@ -12,8 +12,8 @@ from ktui.adapters.client.batches.compiled_reader import has_schema_keys
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.matching.part_reader import PartReader

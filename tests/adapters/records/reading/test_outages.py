@@ -15,7 +15,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
 from ktui.tui.cli.records.tail_json import summary_document
 from ktui.tui.cli.records.tail_notes import LiveNotes
-from ktui.tui.views.tail.lines import footnote_lines, state_note
+from ktui.tui.views.records.tail.lines import footnote_lines, state_note
 from ktui.widgets.text.cells import plain
 from tests.support.clusters.simulated.presets import BROKERS, TwoBrokerCluster
 from tests.support.virtual_time import run_virtual

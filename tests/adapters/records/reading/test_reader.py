@@ -13,9 +13,9 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep, FailureKind
-from ktui.adapters.parsing import safe_regex
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.common.parsing import safe_regex
+from ktui.adapters.common.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.common.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.filters.conditions import InTimeRange
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.parser import parse_filter

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.certificate_validity import client_certificate_validity
-from ktui.adapters.authentication.client_properties import read_security
-from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, TlsSettings
-from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.client.authentication.certificate_validity import client_certificate_validity
+from ktui.adapters.client.authentication.client_properties import read_security
+from ktui.adapters.client.authentication.security import OAuthLogin, PasswordLogin, TlsSettings
+from ktui.adapters.client.authentication.tls import create_ssl_context
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import new_state, ports_needed

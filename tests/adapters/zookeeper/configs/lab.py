@@ -18,7 +18,7 @@ from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.zookeeper.connection import attempts, srvr
-from ktui.tui.cli.cluster.doctor_ensemble import discovered_ensemble_lines
+from ktui.tui.cli.doctor.ensemble import discovered_ensemble_lines
 from tests.adapters.client.connections.blocking.zookeeper_brokers import text
 from tests.support.patience import PROCESS_PATIENCE_S
 

@@ -8,6 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from ktui.adapters.brokers.safe_to_stop.probes import StopProbes
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.blocking.persistence import has_persistent_state
 from ktui.adapters.client.connections.blocking.policy import (
@@ -20,7 +21,6 @@ from ktui.adapters.client.connections.blocking.policy import (
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.safe_to_stop.probes import StopProbes
 from ktui.adapters.zookeeper.configs import access, reader
 from ktui.adapters.zookeeper.configs.discovery import discovered_ensemble
 from ktui.adapters.zookeeper.configs.stored import StoredDocument

@@ -18,12 +18,12 @@ from ktui.adapters.client.connections.blocking.policy import (
     sending_as,
 )
 from ktui.adapters.client.connections.blocking.slots import ClusterSlots, UnansweredRequest
-from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.client.tunnels.tunnel import Tunnel
 from ktui.adapters.zookeeper.configs import access, reader, route
 from ktui.adapters.zookeeper.configs.stored import StoredDocument
 from ktui.adapters.zookeeper.connection import srvr as srvr_module
 from ktui.adapters.zookeeper.source import ZooKeeperSource
-from ktui.tui.cli.cluster.doctor_ensemble import discovered_ensemble_lines
+from ktui.tui.cli.doctor.ensemble import discovered_ensemble_lines
 from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID
 from tests.adapters.zookeeper.configs.lab import (
     FROM_BROKER,

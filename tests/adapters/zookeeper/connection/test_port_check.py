@@ -8,8 +8,8 @@ from contextlib import suppress
 
 import pytest
 
+from ktui.adapters.client.tunnels.command import CommandTunnel
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.tunnels.command import CommandTunnel
 from ktui.adapters.zookeeper.configs.discovery import probe_tls_ports
 from ktui.adapters.zookeeper.configs.route import Cause
 from ktui.adapters.zookeeper.connection import port_check

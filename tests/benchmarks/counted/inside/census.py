@@ -13,7 +13,7 @@ _LIMITS = {
     "adapters.groups.activity.ledger": {"DELETED_AFTER_S": 5},
     "adapters.groups.batch_times": {"MAX_CACHE_BYTES": 10_000},
     "adapters.groups.store": {"_MAX_ORPHAN_RANGES": 0},
-    "adapters.latency.responses": {"_HISTORY_LENGTH": 5},
+    "adapters.brokers.latency.responses": {"_HISTORY_LENGTH": 5},
     "adapters.rates.sampling.idle_poller": {"MAX_DIGESTS": 1},
     "tui.console.saved.memory": {"MAX_COMMANDS": 2},
     "tui.views.last_writes": {"MAX_CACHED_TOPICS": 0},
@@ -26,7 +26,7 @@ def lower_limits():
     """Make the console's caches and histories fill within seconds. Call this before ktui is imported."""
     frames = import_module("ktui.adapters.rates.frames")
     frames.TIERS = tuple(map(frames.HistoryTier, (1.0, 10.0, 300.0), (20, 2, 1), strict=True))
-    timeline = import_module("ktui.adapters.timeline.timeline").Timeline
+    timeline = import_module("ktui.adapters.events.timeline").Timeline
     timeline.__init__ = partialmethod(timeline.__init__, limit_bytes=10_000)
     for name, limits in _LIMITS.items():
         module = vars(import_module(f"ktui.{name}"))

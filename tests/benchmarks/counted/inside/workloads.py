@@ -12,10 +12,10 @@ def metadata_log(topics):
     from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
     from ktui.adapters.cluster.model import Mode
     from ktui.adapters.cluster.topics import TopicSettings
+    from ktui.adapters.events.kinds import EventKind
+    from ktui.adapters.kraft.decoding.reader import iter_log_batches
+    from ktui.adapters.kraft.image import MetadataImage
     from ktui.adapters.live.reducer import TimelineReducer
-    from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
-    from ktui.adapters.metadata_log.image import MetadataImage
-    from ktui.adapters.timeline.kinds import EventKind
     from tests.support.clusters.log_storm import LogStorm
 
     log = LogStorm(topics, 20)
@@ -42,8 +42,8 @@ def metadata_log(topics):
 
 def fault_history(faults):
     """Record rates and events while brokers fail and return."""
+    from ktui.adapters.events.timeline import LIMIT_BYTES
     from ktui.adapters.rates.store import MEMORY_BYTES
-    from ktui.adapters.timeline.timeline import LIMIT_BYTES
     from tests.support.clusters.faults import FaultyCluster
 
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=MEMORY_BYTES)
@@ -58,8 +58,8 @@ def metrics_response(groups):
     """Build and compress the metrics of groups that each consume a topic of 20 partitions."""
     from ktui.adapters.groups.log_offsets import LeaderRanges
     from ktui.adapters.live.state_publisher import ClusterState
-    from ktui.adapters.metrics.exporter import _build_page
-    from ktui.adapters.metrics.text import compress_page
+    from ktui.adapters.watch.metrics.exporter import _build_page
+    from ktui.adapters.watch.metrics.text import compress_page
     from tests.tui.builders import large
     from tests.tui.group_builders import detail, listed, part, view
 
@@ -85,9 +85,9 @@ def metrics_response(groups):
 
 def planner(partitions):
     """Balance twelve brokers in three racks, three of which are new."""
-    from ktui.adapters.placement.balance import plan_balance
-    from ktui.adapters.placement.model import BalanceGoal
-    from tests.adapters.placement.layouts import MIB, after_bytes, build
+    from ktui.adapters.partitions.balance import plan_balance
+    from ktui.adapters.partitions.model import BalanceGoal
+    from tests.adapters.partitions.layouts import MIB, after_bytes, build
 
     random = Random(1)
     racks = [range(first, 10, 3) for first in (1, 2, 3)]

@@ -15,7 +15,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Quorum, QuorumReplica
 from ktui.tui.cli.brokers import listing
 from ktui.tui.cli.brokers.listing import describe_brokers, list_brokers
-from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.status.command import _run_status
 from tests.support.clusters import foreign
 
 pytestmark = pytest.mark.slow

@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.brokers.safe_to_stop import stop_check
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import (
     HIDDEN_TOPICS,
@@ -31,10 +32,9 @@ from ktui.adapters.common.errors import (
     NoResponseError,
 )
 from ktui.adapters.problems.limits import NO_LIMITS
-from ktui.adapters.safe_to_stop import stop_check
 from ktui.tui.cli.brokers import safe_to_stop as command
+from tests.adapters.brokers.safe_to_stop.fake_brokers import FakeBrokers
 from tests.adapters.client.requests.metadata.responses import P, T
-from tests.adapters.safe_to_stop.fake_brokers import FakeBrokers
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, topic
 
 AUDIT = T("audit", (P(0, 3, replicas=(3,), isr=(3,)),), id=None)

@@ -7,7 +7,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.safe_to_stop.model import NodeRole, Precondition, StopVerdict
+from ktui.adapters.brokers.safe_to_stop.model import NodeRole, Precondition, StopVerdict
 from ktui.tui.cli.brokers import safe_to_stop_text
 
 

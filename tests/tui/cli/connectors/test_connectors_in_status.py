@@ -16,8 +16,8 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.live import oneshot
-from ktui.tui.cli.cluster import status_connectors
-from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.status import connectors as status_connectors
+from ktui.tui.cli.status.command import _run_status
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 from tests.adapters.connectors.stub_worker import WORKER, StubWorker

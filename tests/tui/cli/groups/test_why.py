@@ -10,9 +10,9 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.groups.causes.facts import GroupFacts
+from ktui.adapters.groups.why.facts import GroupFacts
 from ktui.tui.cli.groups import why
-from tests.adapters.groups.causes.fact_builders import NOW, group, part, unread
+from tests.adapters.groups.why.fact_builders import NOW, group, part, unread
 
 STUCK = group(
     part(1, end=50, committed=7, unread=unread(7, 60, b"\xff"), seen_from=NOW - 60),

@@ -21,7 +21,7 @@ from ktui.adapters.changes.reassignments.batched.journal_file import open_journa
 from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 from ktui.tui.cli.exits import _print_interruptions, exit_code_for, print_error
 from ktui.tui.cli.partitions import balance
 from ktui.tui.cli.partitions.balance_progress import LOG_INTERVAL_S, PlanningProgress, RunProgress

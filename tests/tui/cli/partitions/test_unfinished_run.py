@@ -21,7 +21,7 @@ from ktui.adapters.changes.reassignments.throttle import (
 )
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 from ktui.tui.cli.partitions import reading
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.tui.builders import kraft

@@ -18,7 +18,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
 from ktui.tui.cli.records.tail_notes import LiveNotes
 from ktui.tui.cli.records.tail_runner import SearchProgress, _print_summary
-from ktui.tui.views.tail.lines import footnote_lines
+from ktui.tui.views.records.tail.lines import footnote_lines
 from tests.support.clusters.simulated.presets import TwoBrokerCluster
 from tests.support.virtual_time import run_virtual
 

@@ -11,7 +11,6 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli import text_table
 from ktui.tui.cli.acls import reading as acls
 from ktui.tui.cli.brokers import listing as brokers
-from ktui.tui.cli.cluster.partition_table import UNHEALTHY_COLUMNS
 from ktui.tui.cli.configs import across_topics
 from ktui.tui.cli.connectors import reading as connectors
 from ktui.tui.cli.dlq import causes
@@ -22,6 +21,7 @@ from ktui.tui.cli.quotas import reading as quotas
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Report, csv_only, table_columns
 from ktui.tui.cli.schemas import reading as schemas
+from ktui.tui.cli.status.partition_table import UNHEALTHY_COLUMNS
 from ktui.tui.cli.topics import keys, prefixes, producers
 from ktui.tui.cli.topics import reading as topics
 from ktui.tui.cli.topics.columns import list_columns

@@ -29,7 +29,7 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import ConfigError, GuardError, NoResponseError, RequestError
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
+from ktui.adapters.topics.users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.topics import creating, describing
 from ktui.tui.cli.topics.changing import delete_topics

@@ -10,9 +10,9 @@ from random import Random
 import pytest
 
 from ktui.adapters.live import sides
-from ktui.adapters.topic_diff.side import Side
-from ktui.adapters.topic_files.model import DeclaredTopic
-from ktui.adapters.topic_files.writing import format_topics
+from ktui.adapters.topics.diff.side import Side
+from ktui.adapters.topics.files.model import DeclaredTopic
+from ktui.adapters.topics.files.writing import format_topics
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.sweeps import sweep
 from tests.tui.builders import kraft

@@ -11,7 +11,7 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import OpenCluster
-from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.status.command import _run_status
 from ktui.tui.cli.topics.describing import describe_topics
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.support.clusters.foreign import refusing

@@ -10,7 +10,7 @@ import yaml
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.topic_files.exporting import strimzi_api_version
+from ktui.adapters.topics.files.exporting import strimzi_api_version
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.topics import export
 from tests.tui.builders import broker, kraft, partition, topic

@@ -18,8 +18,8 @@ from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFa
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.topic_users import quick
-from ktui.adapters.topic_users.model import TopicUsers
+from ktui.adapters.topics.users import quick
+from ktui.adapters.topics.users.model import TopicUsers
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.topics import changing as topic_changing
 from ktui.tui.cli.topics import describing

@@ -6,7 +6,7 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.events.details import entry_lines, event_group_lines
 from ktui.tui.views.events.rows import EventTimeFormat
 from ktui.widgets.text.cells import plain
-from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
+from tests.adapters.events.scripted_cluster import ScriptedCluster, topic, without
 
 TIME_FORMAT = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 1_041.0)
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.events.event_group import TimelineSnapshot
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text.times import TimeFormatter

@@ -8,7 +8,7 @@ import pytest
 from ktui.adapters.cluster.events import SourceName, SourceState
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.steps import Steps
-from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.adapters.events.event_group import TimelineSnapshot
 from ktui.tui.cells.values import cell_value
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import SlicedRun
@@ -23,7 +23,7 @@ from ktui.tui.views.events.rows import (
 )
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import plain
-from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
+from tests.adapters.events.scripted_cluster import ScriptedCluster, topic, without
 
 TIME_FORMAT = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 5_000.0)
 

@@ -9,9 +9,9 @@ import pytest
 
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.events.entries import TimelineEntry
+from ktui.adapters.events.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.events.kinds import EventKind
 from ktui.tui.views.overview.event_panel import event_panel
 from ktui.tui.views.overview.facts import OverviewFacts
 from ktui.widgets.panels.panel import Panel

@@ -44,8 +44,8 @@ from ktui.tui.views.overview.view import find_largest_topics
 from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width, top_border
 from ktui.widgets.text.cells import Tone, plain
 from ktui.widgets.text.fitting import cell_width
+from tests.adapters.events import scripted_cluster
 from tests.adapters.rates import samples
-from tests.adapters.timeline import scripted_cluster
 from tests.support.naming import changelog
 from tests.tui.builders import (
     GIB,

@@ -20,7 +20,7 @@ from ktui.adapters.groups.model import LagStatus, Stall
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from tests.adapters.timeline import scripted_cluster
+from tests.adapters.events import scripted_cluster
 from tests.tui.builders import NOW, broker, kraft, partition, quorum, topic, without_broker_2
 from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.harness import Console, console

@@ -9,10 +9,10 @@ import pytest
 
 from ktui.adapters.cluster.model import CUT_OFF_FAULT, HUNG, BrokerState, Controller, Mode, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.cli.status.text import status_lines
 from tests.support.broker_faults import cluster, network, with_isr
 from tests.tui.builders import NOW, partition, topic
-from tests.tui.cli.cluster.exit_codes import status_exit_code
+from tests.tui.cli.status.exit_codes import status_exit_code
 from tests.tui.harness import console
 
 

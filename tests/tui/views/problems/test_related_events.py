@@ -13,9 +13,9 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.problems.related_events import LOOKBACK_S, related_event_lines
 from ktui.widgets.text.cells import plain
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, up, without
-from tests.adapters.timeline.small_store import small_memory
-from tests.adapters.timeline.watched_connectors import Watched, sink
+from tests.adapters.events.scripted_cluster import ScriptedCluster, topic, up, without
+from tests.adapters.events.small_store import small_memory
+from tests.adapters.events.watched_connectors import Watched, sink
 
 TIMES = TimeFormatter(is_utc=True, zone=UTC)
 BROKER_2 = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=2), Severity.AMBER, 1_000.0)

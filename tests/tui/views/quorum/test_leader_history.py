@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from ktui.adapters.timeline.event_group import EMPTY_TIMELINE
+from ktui.adapters.events.event_group import EMPTY_TIMELINE
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.quorum.leader_history import LeaderTerm, leader_history_lines, leader_terms
 from ktui.widgets.text.cells import plain

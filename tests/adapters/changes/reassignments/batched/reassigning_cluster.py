@@ -15,7 +15,7 @@ from ktui.adapters.changes.reassignments.batched.runner import run_moves
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.placement.model import Move, Replicas
+from ktui.adapters.partitions.model import Move, Replicas
 from tests.support.clusters.simulated.calls import Call, Values
 from tests.support.clusters.simulated.cluster import SimulatedCluster
 from tests.support.clusters.simulated.partition import SimulatedPartition

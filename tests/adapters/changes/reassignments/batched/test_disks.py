@@ -8,7 +8,7 @@ from ktui.adapters.changes.reassignments.batched.disks import DiskReadings, requ
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.cluster.model import LogDirUsage
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 EMPTY_DISKS = tuple(LogDirUsage(f"/disk{number}", None, 100, 100) for number in range(3))
 NEW_BROKER = DiskReadings({4: LogDirs(EMPTY_DISKS, {})}, errors={})

@@ -31,7 +31,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, ReassigningCluster
 from tests.support.virtual_time import run_virtual
 

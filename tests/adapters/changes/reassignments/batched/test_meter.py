@@ -11,7 +11,7 @@ from ktui.adapters.changes.reassignments.batched.disks import DiskReadings
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.batched.meter import ProgressMeter
 from ktui.adapters.client.requests.log_dirs import LogDirs
-from ktui.adapters.placement.model import Move
+from ktui.adapters.partitions.model import Move
 
 MIB = 2**20
 MOVING = Move(("orders", 0), (1, 2), (1, 4), 100 * MIB)

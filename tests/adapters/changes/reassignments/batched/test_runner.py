@@ -27,7 +27,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     RequestError,
 )
-from ktui.adapters.placement.model import Move, Replicas
+from ktui.adapters.partitions.model import Move, Replicas
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import (
     SETTINGS,
     SIZE,

@@ -6,7 +6,7 @@ import socket
 
 import pytest
 
-from ktui.adapters.authentication.security import Security, SecurityProtocol
+from ktui.adapters.client.authentication.security import Security, SecurityProtocol
 from ktui.adapters.client.connections.gate.activity import automatic
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool

@@ -1,0 +1,1 @@
+"""The `ktui events` command. Start with `command.py`. `lines.py` formats its output."""

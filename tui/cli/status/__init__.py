@@ -1,0 +1,1 @@
+"""The `ktui status` command. Start with `command.py`. The other modules run its checks and format its output."""
